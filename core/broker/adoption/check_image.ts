@@ -158,7 +158,7 @@ function checkSetting(
       const owner = name === "" ? "all brokers" : `broker ${name}`;
       if (isPassword(key) && !config["password.encoder.secret"]?.reveal()) {
         reject(
-          `${owner} has the dynamic password ${key}, which kq stores only encrypted`,
+          `${owner} has the dynamic password ${key}, which kq adopts only encrypted`,
           "set password.encoder.secret, to the same value on every node",
         );
       }

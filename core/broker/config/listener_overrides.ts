@@ -1,8 +1,12 @@
 // Dynamic per-listener settings of a broker, in addition to its file: TLS stores,
-// connection limits, and passwords, which are stored encrypted.
+// connection limits, and passwords.
 
 import type { BrokerConfigLayers } from "../../platform/config/broker/broker_layers.ts";
-import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
+import {
+  type BrokerConfig,
+  brokerConfig,
+} from "../../platform/config/broker/broker_config.ts";
+import { kraftSettings } from "../../platform/config/broker/kraft_settings.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import {
   baseKey,
@@ -19,13 +23,15 @@ import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Host } from "../../platform/host/host.ts";
 import {
   type EncoderConfig,
+  isUnencrypted,
   openPassword,
   sealPassword,
+  unencryptedPassword,
 } from "../../platform/security/stored_passwords.ts";
 
 interface Keeper {
   readonly host: Host;
-  readonly config: EncoderConfig;
+  readonly config: BrokerConfig;
   readonly logger: (line: string) => void;
 }
 
@@ -57,26 +63,32 @@ function fits(key: string, text: string): boolean {
 }
 
 /**
- * The overrides in stored form, with new passwords encrypted.
+ * The overrides in stored form, with new passwords encrypted if there is a secret.
  *
- * @throws {ConfigError} If there is a new password but no secret.
+ * @throws {ConfigError} If there is a new password but no secret, unless the node is KRaft-style.
  */
 export function withSealedPasswords(
   wanted: ConfigOverrides,
   kept: ConfigOverrides,
   { host, config }: Keeper,
 ): ConfigOverrides {
+  const stored = (password: string): string =>
+    !hasSecret(config) && kraftSettings(config) !== null
+      ? unencryptedPassword(password)
+      : sealPassword(password, config, (count) => host.randomBytes(count));
   return new Map([...wanted].map(([key, text]) => [
     key,
-    isPassword(key) && kept.get(key) !== text
-      ? sealPassword(text, config, (count) => host.randomBytes(count))
-      : text,
+    isPassword(key) && kept.get(key) !== text ? stored(text) : text,
   ]));
 }
 
+function hasSecret(config: EncoderConfig): boolean {
+  return Boolean(config["password.encoder.secret"]?.reveal());
+}
+
 /**
- * The stored overrides of a starting broker; passwords encrypted with its old secret are
- * re-encrypted with the new one.
+ * The stored overrides of a starting broker. Passwords that are unencrypted, or encrypted with
+ * its old secret, are encrypted with the current one.
  */
 export async function keptOverrides(
   znodes: ZnodeClient,
@@ -86,8 +98,15 @@ export async function keptOverrides(
   const entity = { kind: "brokers", name: String(brokerId) } as const;
   const read = async () => (await readConfig(znodes, entity)).config;
   const kept = await read();
-  const opened = ofOldSecret(kept, keeper);
+  const opened = passwordsToEncrypt(kept, keeper);
   if (opened.size === 0) return kept;
+  // Without a secret, a KRaft-style node would store them unencrypted.
+  if (!hasSecret(keeper.config)) {
+    throw new ConfigError(
+      `password.encoder.secret: expected a new secret for the dynamic passwords that password.encoder.old.secret decrypts; set it in server.properties`,
+      { key: "password.encoder.secret" },
+    );
+  }
   await changeConfig(
     znodes,
     entity,
@@ -96,16 +115,17 @@ export async function keptOverrides(
   return await read();
 }
 
-function ofOldSecret(
+function passwordsToEncrypt(
   kept: ConfigOverrides,
   { config, logger }: Keeper,
 ): ConfigOverrides {
   const opened = new Map<string, string>();
   for (const [key, stored] of kept) {
     if (!isPassword(key)) continue;
-    if (openPassword(stored, config["password.encoder.secret"]) !== null) {
-      continue;
-    }
+    const isCurrent = isUnencrypted(stored)
+      ? !hasSecret(config)
+      : openPassword(stored, config["password.encoder.secret"]) !== null;
+    if (isCurrent) continue;
     const password = openPassword(
       stored,
       config["password.encoder.old.secret"],

@@ -1,4 +1,4 @@
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   alterPartitionReassignmentsRequest,
@@ -16,8 +16,11 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from "../../platform/wire/kafka/messages/incremental_alter_configs.ts";
+import { Secret } from "../../platform/config/secret.ts";
+import { openPassword } from "../../platform/security/stored_passwords.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
+  CLUSTER_NAME,
   operations,
   permissions,
   resourceTypes,
@@ -27,6 +30,7 @@ import {
   type KraftWorld,
   withKraftWorld,
 } from "../../testing/fixtures/kraft_world.ts";
+import { TENANT_ELEMENTS } from "../dispatch/request_limits.ts";
 import { ResourceType } from "../handlers/configs/config_changes.ts";
 
 const { BROKER, BROKER_LOGGER, TOPIC } = ResourceType;
@@ -204,4 +208,98 @@ Deno.test("a relayed request is denied if only the controller has an authorizer"
       await set(world, [TOPIC, "t"], "retention.ms=1"),
       ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
     );
+  }));
+
+/** Only the nodes have permissions, by their hosts. */
+async function startWithTenant(world: KraftWorld): Promise<void> {
+  world.settingsOf = () => ACLS;
+  await startWithTopic(world);
+  const { store } = world.controller(1)!.access!;
+  const rules = [1, 2, 3].map((id) => ({
+    principal: "User:ANONYMOUS",
+    host: `n${id}`,
+    operation: "All",
+    permission: "Allow",
+  } as const));
+  await store.change({
+    resourceType: "Cluster",
+    name: CLUSTER_NAME,
+    patternType: "Literal",
+  }, () => rules);
+  await store.change({
+    resourceType: "Topic",
+    name: "denied",
+    patternType: "Literal",
+  }, () => rules);
+  await sleep(world.host.clock, 500);
+}
+
+Deno.test("a controller writes nothing for an unauthorized request", () =>
+  withKraftWorld(NODES, async (world) => {
+    await startWithTenant(world);
+    const { tree } = world.controller(1)!.view!.store;
+    const relayCount = () => tree.get("/admin")!.creations;
+    const before = relayCount();
+    equal(
+      await set(world, [TOPIC, "denied"], "retention.ms=1"),
+      ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    );
+    equal(
+      await set(world, [BROKER, "2"], "max.connections=1"),
+      ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+    );
+    const client = await world.connect(1, CONTROLLER_PORT);
+    const { errorCode } = await client.call(
+      [alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse],
+      1,
+      { topics: [] },
+    );
+    equal(errorCode, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+    equal(relayCount(), before);
+    equal(await set(world, [TOPIC, "t"], "retention.ms=1"), 0);
+    ok(relayCount() > before);
+  }));
+
+Deno.test("a controller limits the size and the elements of a tenant's request", () =>
+  withKraftWorld(NODES, async (world) => {
+    await startWithTenant(world);
+    const describe = async (count: number, resourceName: string) =>
+      await (await world.connect(1, CONTROLLER_PORT)).call(
+        [describeConfigsRequest, describeConfigsResponse],
+        4,
+        {
+          resources: Array(count).fill({
+            resourceType: BROKER,
+            resourceName,
+            configurationKeys: null,
+          }),
+        },
+      );
+    equal(
+      (await describe(TENANT_ELEMENTS, "2")).results.length,
+      TENANT_ELEMENTS,
+    );
+    await rejects(describe(TENANT_ELEMENTS + 100, "2"));
+    await rejects(describe(100, "2".repeat(30_000)));
+    match(
+      world.lines.join("\n"),
+      /too many array elements[^]*exceeds the limit of/,
+    );
+  }));
+
+Deno.test("a KRaft-style broker stores a password without a secret, and encrypts it when it has one", () =>
+  withKraftWorld(NODES, async (world) => {
+    const key = "listener.name.a.ssl.key.password";
+    const stored = () =>
+      world.broker(2).cluster.image.brokerConfigs.get(2)!.get(key)!;
+    await world.start();
+    equal(await set(world, [BROKER, "2"], `${key}=hunter2`), 0);
+    equal(await get(world, [BROKER, "2"], key), null);
+    equal(openPassword(stored(), null), "hunter2");
+    await world.stop(2);
+    world.settingsOf = () => ({ "password.encoder.secret": "s" });
+    await world.start([2]);
+    equal(openPassword(stored(), null), null);
+    equal(openPassword(stored(), new Secret("s")), "hunter2");
+    equal(world.lines.join("\n").includes("hunter2"), false);
   }));

@@ -6,6 +6,9 @@
 //   cipherAlgorithm, initializationVector                AES in CBC or GCM
 //   encryptedPassword, passwordLength
 //
+// A KRaft-style node without that secret stores `unencrypted:BASE64`. Kafka 4 has no such
+// secret either, and only principals with ClusterAction can read the quorum's data.
+//
 // Source: KIP-226; observed: what Apache Kafka 3.9.1 writes and reads.
 
 import type { DecipherGCM } from "node:crypto";
@@ -32,6 +35,7 @@ type Fields = Readonly<Record<string, string>>;
 
 const SALT_BYTES = 256;
 const BLOCK_BYTES = 16;
+const UNENCRYPTED = "unencrypted:";
 
 const crypto = () => process.getBuiltinModule("node:crypto");
 
@@ -77,16 +81,28 @@ export function sealPassword(
     .map((field) => field.join(":")).join();
 }
 
+/** The stored form of a password if there is no secret. */
+export function unencryptedPassword(password: string): string {
+  return UNENCRYPTED + encodeBase64(encodeUtf8(password));
+}
+
+export function isUnencrypted(stored: string): boolean {
+  return stored.startsWith(UNENCRYPTED);
+}
+
 /** `null` if the secret does not decrypt it. */
 export function openPassword(
   stored: string,
   secret: Secret | null,
 ): string | null {
-  if (secret === null) return null;
   const fields: Fields = Object.fromEntries(
     stored.split(",").map((field) => field.split(":")),
   );
   try {
+    if (isUnencrypted(stored)) {
+      return decodeUtf8(decodeBase64(fields.unencrypted));
+    }
+    if (secret === null) return null;
     const mode = fields.cipherAlgorithm.split("/")[1].toLowerCase();
     const cipher = crypto().createDecipheriv(
       `aes-${fields.keyLength}-${mode}`,

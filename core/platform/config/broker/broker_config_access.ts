@@ -67,7 +67,9 @@ export const brokerRowsAccess = {
     type: "password",
     default: null,
     importance: "medium",
-    doc: "Secret that encrypts dynamically configured passwords.",
+    doc:
+      "Secret that encrypts dynamically configured passwords. Without it, a KRaft-style node " +
+      "stores them unencrypted, and any other broker rejects them.",
   },
   "ssl.allow.dn.changes": {
     type: "boolean",

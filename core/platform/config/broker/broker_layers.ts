@@ -45,7 +45,7 @@ function merged(layers: BrokerConfigLayers): BrokerConfig {
 function isUsable(key: string, text: string): boolean {
   const row = brokerConfig.row(key);
   if ((row?.dynamic ?? "no") === "no" || row === undefined) return false;
-  // Passwords are stored encrypted, and apply to single listeners only.
+  // Passwords are stored encoded, and apply to single listeners only.
   if (row.type === "password") return false;
   try {
     parseValue(row, key, text);

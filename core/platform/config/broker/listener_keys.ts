@@ -19,7 +19,7 @@ export function baseKey(key: string): string {
     .exec(key)?.[1] ?? key;
 }
 
-/** Whether a setting is a password, which is stored encrypted. */
+/** Whether a setting is a password. */
 export function isPassword(key: string): boolean {
   return brokerConfig.row(baseKey(key))?.type === "password";
 }
