@@ -9,9 +9,10 @@ import type {
   DescribeQuorumRequest,
   describeQuorumResponse,
 } from "../../platform/wire/kafka/messages/describe_quorum.ts";
-import type {
-  InferInput,
-  MessageSchema,
+import {
+  type InferInput,
+  type MessageSchema,
+  ZERO_UUID,
 } from "../../platform/wire/kafka/schema.ts";
 import type { DescribeVotersResponse } from "../../platform/wire/kafka/messages/describe_voters.ts";
 import type { ServerView } from "../../ensemble/server/server_view.ts";
@@ -22,6 +23,8 @@ export interface ControllerQuorum {
   readonly kind: "controllers";
   /** From the node's storage, its settings or a controller; `null` if none has one. */
   readonly clusterId: string | null;
+  /** Of this node's metadata directory; missing if the storage was not formatted. */
+  readonly directoryId?: string;
   /**
    * Sends a request that this broker has authorized to the quorum's leader.
    *
@@ -54,6 +57,7 @@ export type MetadataQuorum = ControllerQuorum | EmbeddedQuorum;
 /** How far one node has replicated the metadata. Times are since 1970, or -1. */
 export interface ReplicaState {
   readonly id: number;
+  readonly directoryId?: string;
   readonly endOffset: number;
   readonly fetchedMs: number;
   readonly caughtUpMs: number;
@@ -70,7 +74,7 @@ interface QuorumState {
 }
 
 const METADATA_TOPIC = "__cluster_metadata";
-/** The first version of DescribeQuorum with the voters' addresses. */
+/** The first version of DescribeQuorum with the voters' addresses, and with directory ids. */
 const NODES_SINCE = 2;
 const UNKNOWN = { endOffset: -1, fetchedMs: -1, caughtUpMs: -1 };
 
@@ -86,6 +90,9 @@ export function quorumResponse(
       UNKNOWN;
     return {
       replicaId,
+      replicaDirectoryId:
+        version >= NODES_SINCE && replicas.get(replicaId)?.directoryId ||
+        ZERO_UUID,
       logEndOffset: endOffset,
       lastFetchTimestamp: fetchedMs,
       lastCaughtUpTimestamp: caughtUpMs,

@@ -18,6 +18,7 @@ import { sleep } from "../../platform/host/host.ts";
 import {
   BROKER_IDS,
   brokerPath,
+  parseBroker,
 } from "../../replication/metadata/znode_layout.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -86,7 +87,10 @@ const describeQuorum = controllerApi(
       // Brokers keep no copy of the log. They read the committed state.
       for (const name of store.tree.get(BROKER_IDS)?.children ?? []) {
         if (peer!.configs.active.isVoter(Number(name))) continue;
-        replicas.set(Number(name), current(Number(name), store.tree.lastZxid));
+        replicas.set(Number(name), {
+          ...current(Number(name), store.tree.lastZxid),
+          directoryId: directoryIdOf(controller, Number(name)),
+        });
       }
       for (const link of role.learners()) {
         if (
@@ -115,6 +119,18 @@ const describeQuorum = controllerApi(
     failure: describeQuorumFailure,
   },
 );
+
+/** As a running broker has registered it. */
+function directoryIdOf(
+  { view }: ControllerState,
+  brokerId: number,
+): string | undefined {
+  const path = brokerPath(brokerId);
+  const data = view!.store.tree.get(path)?.data;
+  const id = data ? parseBroker(path, data).directories?.metadataId : undefined;
+  // An operator may have edited meta.properties.
+  return id !== undefined && /^[\w-]{21}[AQgw]$/.test(id) ? id : undefined;
+}
 
 const addRaftVoter = controllerApi(addRaftVoterRequest, addRaftVoterResponse, {
   requires: "Alter",

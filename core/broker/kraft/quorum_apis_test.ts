@@ -27,6 +27,8 @@ import {
   updateFeaturesRequest,
   updateFeaturesResponse,
 } from "../../platform/wire/kafka/messages/update_features.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
+import { readMetaProperties } from "../../log/directories/meta_properties.ts";
 import { formatStorage } from "./format.ts";
 
 const BOTH = "broker,controller";
@@ -107,6 +109,35 @@ Deno.test("DescribeQuorum shows the leader, and how far a stopped voter lags", (
     ok(stopped.lastFetchTimestamp < world.host.clock.wallMs() - 1000);
     equal(await world.removeVoter(4, follower), ErrorCode.UNSUPPORTED_VERSION);
   }));
+
+Deno.test("DescribeQuorum shows the directory id of a broker whose storage was formatted", () =>
+  withKraftWorld(
+    { 1: "controller", 2: "broker", 3: "broker" },
+    async (world) => {
+      const clusterId = "xmb-LnloSdqnwnMsDnTSkA";
+      for (const id of [1, 2]) {
+        await formatStorage(world.machine(id).host, world.load(id).config, {
+          clusterId,
+        });
+      }
+      await world.start();
+      await world.untilSettled();
+      const { directoryId } = readMetaProperties(
+        world.machine(2).host.disk,
+        "/data",
+      )!;
+      deepEqual(
+        (await quorumAt(world, 2)).observers.map((each) =>
+          each.replicaDirectoryId
+        ),
+        [directoryId, ZERO_UUID],
+      );
+      equal(
+        (await describeQuorum(world, 1, CONTROLLER_PORT, 1)).errorCode,
+        ErrorCode.NONE,
+      );
+    },
+  ));
 
 Deno.test("DescribeCluster lists controllers, and offline brokers until they are unregistered", () =>
   withKraftWorld({ 1: BOTH, 2: "broker" }, async (world) => {

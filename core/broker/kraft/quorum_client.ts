@@ -35,6 +35,8 @@ import { nodeUser } from "./node_user.ts";
 import { collectVoterStates } from "./voter_states.ts";
 import type { NodeContext } from "./node_context.ts";
 import { ANY_NODE, asHostError, type QuorumNet } from "./quorum_net.ts";
+import { readMetaProperties } from "../../log/directories/meta_properties.ts";
+import { metadataDirectory } from "./storage.ts";
 import { WaitLog } from "./wait_log.ts";
 import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
@@ -77,6 +79,11 @@ export class QuorumClient implements ControllerQuorum {
 
   get clusterId(): string | null {
     return this.#net.clusterId;
+  }
+
+  get directoryId(): string | undefined {
+    const { host: { disk }, config } = this.#context;
+    return readMetaProperties(disk, metadataDirectory(config))?.directoryId;
   }
 
   /**

@@ -104,6 +104,8 @@ export async function joinCluster(
     directories: {
       paths: dataDirectories(config),
       cordoned: instance.options.config[CORDONED_KEY],
+      ...instance.options.quorum?.kind === "controllers" &&
+        { metadataId: instance.options.quorum.directoryId },
     },
     offlineBrokers: instance.options.quorum?.kind === "controllers"
       ? (image) => readFencedBrokers(znodes, image)

@@ -40,6 +40,8 @@ export interface BrokerDirectories {
   readonly paths: readonly string[];
   /** `cordoned.log.dirs`; a dynamic setting overrides it. */
   readonly cordoned: readonly string[];
+  /** The `directory.id` of the metadata directory; missing if the storage was not formatted. */
+  readonly metadataId?: string;
 }
 
 /** What a broker reports about its data when it registers; see `broker_start.ts`. */

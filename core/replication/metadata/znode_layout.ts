@@ -178,10 +178,11 @@ export function parseBroker(
 }
 
 function parseDirectories(json: unknown): BrokerDirectories {
-  const { paths, cordoned } = objectOf(json);
+  const { paths, cordoned, metadataId } = objectOf(json);
   return {
     paths: arrayOf(paths).map(String),
     cordoned: arrayOf(cordoned).map(String),
+    ...(typeof metadataId === "string" && { metadataId }),
   };
 }
 

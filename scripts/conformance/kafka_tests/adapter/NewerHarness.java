@@ -55,6 +55,8 @@ public final class NewerHarness implements ClusterInstance {
         .forEach(id -> cluster.add(id, id < config.numBrokers(), controllerIds.contains(id)));
     for (var node : cluster.nodes.values()) {
       configure(node);
+      // A broker is listed as an observer with the directory id that formatting gives it.
+      node.formatted = !node.controller;
       if (node.broker) brokers.put(node.id, StandIns.broker(cluster, node));
       if (node.controller) controllers.put(node.id, StandIns.controller(cluster, node));
     }

@@ -28,6 +28,8 @@ final class Node {
   final Properties settings = new Properties();
   /** Arguments of `kafka-storage format --add-scram`. */
   final List<String> scramUsers = new ArrayList<>();
+  /** Whether kq gets formatted storage even without such users. Apache Kafka always does. */
+  boolean formatted;
   private final Map<String, Integer> ports = new HashMap<>();
   private final Path file;
   private final Path log;
@@ -106,7 +108,7 @@ final class Node {
     try (var out = Files.newOutputStream(file)) {
       settings.store(out, null);
     }
-    if (IS_KAFKA || !scramUsers.isEmpty()) {
+    if (IS_KAFKA || formatted || !scramUsers.isEmpty()) {
       var format = new ArrayList<>(List.of("format", "--ignore-formatted", "--cluster-id=" + clusterId, "-c", file.toString()));
       scramUsers.forEach(user -> format.add("--add-scram=" + user));
       kafka.tools.StorageTool.execute(format.toArray(String[]::new), new PrintStream(OutputStream.nullOutputStream()));
