@@ -211,7 +211,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   },
 };
 
-/** A broker authorizes these for the controller. */
+/** A controller passes these to a broker, and they need the same permissions as there. */
 const RELAYED = [
   "AlterPartitionReassignments",
   "CreateAcls",
