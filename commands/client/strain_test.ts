@@ -3,6 +3,8 @@
 import { deepStrictEqual, equal, match, ok } from "node:assert/strict";
 import { MIB } from "../../core/platform/base/units.ts";
 import { sleep } from "../../core/platform/host/host.ts";
+import { encodeRequestFrame } from "../../core/platform/wire/kafka/frames.ts";
+import { fetchRequest } from "../../core/platform/wire/kafka/messages/fetch.ts";
 import {
   joinGroupRequest,
   joinGroupResponse,
@@ -120,6 +122,39 @@ test(
     }
   },
 );
+
+test("an application with a broker's client id is an ordinary client", 1, {
+  "max.connections": 10,
+}, async (world) => {
+  await world.createTopic("t", [1]);
+  const served = await leak(world);
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }];
+  const fetch = {
+    maxWaitMs: 0,
+    minBytes: 0,
+    topics: [{ topic: "t", partitions }],
+  };
+  const isServed = async (
+    schema: typeof fetchRequest | typeof METADATA[0],
+    body: unknown,
+  ) => {
+    await sleep(world.zk.host.clock, 3000);
+    const { io } = await world.broker(1).connect();
+    await io.write(encodeRequestFrame(schema, {
+      version: 9,
+      correlationId: 0,
+      clientId: "broker-1",
+      body: body as never,
+    }));
+    return await io.read(new Uint8Array(1)).catch(() => null) !== null;
+  };
+  const isOpen = (client: TestClient) =>
+    client.call(METADATA, 9, { topics: [] }).then(() => true, () => false);
+  equal(await isServed(METADATA[0], { topics: [] }), false);
+  equal(await isServed(fetchRequest, { ...fetch, replicaId: -1 }), false);
+  ok((await Promise.all(served.map(isOpen))).every(Boolean));
+  equal(await isServed(fetchRequest, { ...fetch, replicaId: 2 }), true);
+});
 
 test(
   "a client that causes producer ids, groups and rebalances is named after it has left",

@@ -69,7 +69,9 @@ export class BrokerConnection implements ClientConnection {
     if (!this.#isIdentified) connection.owner = clientKey(this);
     if (!OPENING_APIS.has(api.key)) {
       this.#isIdentified = true;
-      if (connection.role !== "node") connection.role = roleOf(api, context);
+      if (connection.role !== "node") {
+        connection.role = roleOf(api, request, context);
+      }
     } else if (mayHaveRole(request, context)) return;
     if (exceededLimit && !connection.claimPlace()) {
       throw new FrameError(exceededLimit);

@@ -153,7 +153,6 @@ export class Call implements Completion {
         `a ${request.name} (key ${key}) that does not decode`,
       );
     }
-    this.#connection.identify(this.#api, body, this.#context);
     this.#topicIds = topicIdMapping(key, apiVersion);
     if (this.#topicIds !== null) {
       this.#image = this.#broker.cluster.image;
@@ -166,6 +165,7 @@ export class Call implements Completion {
         isFromBroker: true,
       };
     }
+    this.#connection.identify(this.#api, body, this.#context);
     this.#watch.decoded(body);
     return this.#serve(body);
   }

@@ -36,8 +36,8 @@ export class MemoryWaits {
     return this.#waits.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
-  request(budget: MemoryBudget, sizeBytes: number, owner: string): Granted {
-    const wait = budget.request(sizeBytes, owner);
+  /** @param wait The result of a request to a budget. */
+  add(wait: Uint8Array | MemoryWait): Granted {
     if (wait instanceof Uint8Array) return wait;
     this.#waits.push(wait);
     return wait.buffer.finally(() =>

@@ -1,8 +1,9 @@
 // A few places beyond a server's connection limits. A connection stays in one until it has
 // shown whether it comes from another node, an administrator or an ordinary client.
 //
-// Nobody can keep the reserve full: a new connection replaces an idle one, or an
-// unidentified one from an address that has more places.
+// No client can keep the reserve full: a new connection replaces an idle one, or an
+// unidentified one from an address that has more places. Busy identified connections, such
+// as those of `kq consume`, are sure of only half of the places.
 
 import { SECOND_MS } from "../base/units.ts";
 
@@ -46,6 +47,9 @@ export class ConnectionReserve {
     const isIdle = (place: ReservedPlace) => place.idleMs(nowMs) >= IDLE_MS;
     return clients.find(isIdle) ??
       clients.find(({ peerHost }) => countOf(peerHost) > countOf(host) + 1) ??
-      all.find(isIdle);
+      all.find(isIdle) ??
+      (clients.length < this.countMax / 2
+        ? all.find(({ role }) => role !== "client")
+        : undefined);
   }
 }

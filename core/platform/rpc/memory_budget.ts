@@ -3,7 +3,7 @@
 // Small buffers are granted first, and have a part of the budget to themselves. Among
 // buffers of one size class, clients take turns. One buffer at a time, the overdraft, is
 // granted beyond the limit, to each size class in turn. So every waiter gets its buffer,
-// also one that is larger than the whole budget.
+// also one that is larger than the whole budget. Other nodes have a reserve beyond the limit.
 
 import { FairQueue } from "../base/fair_queue.ts";
 import { KIB, MIB } from "../base/units.ts";
@@ -12,6 +12,8 @@ import { BufferPool, sizeClass } from "./buffer_pool.ts";
 const SMALL_BYTES = 128 * KIB;
 /** The part of the budget that larger buffers may fill. */
 const LARGE_SHARE = 7 / 8;
+/** The size of the reserve, in relation to the budget. */
+const RESERVE_SHARE = 1 / 4;
 const IDLE_MAX_BYTES = 32 * MIB;
 
 /** A place in the queue. */
@@ -72,6 +74,13 @@ export class MemoryBudget extends BufferPool {
     };
   }
 
+  /** As `request`, but it waits only once the reserve is spent too. */
+  requestReserved(sizeBytes: number, owner: string): Uint8Array | MemoryWait {
+    return this.#fits(sizeBytes, 1 + RESERVE_SHARE)
+      ? this.take(sizeBytes)
+      : this.request(sizeBytes, owner);
+  }
+
   tick(): void {
     this.stuckTickCount = this.waitingCount > 0 ? this.stuckTickCount + 1 : 0;
   }
@@ -82,9 +91,11 @@ export class MemoryBudget extends BufferPool {
     if (this.waitingCount > 0) this.#grant();
   }
 
-  #fits(sizeBytes: number): boolean {
+  #fits(
+    sizeBytes: number,
+    share = sizeBytes <= SMALL_BYTES ? 1 : LARGE_SHARE,
+  ): boolean {
     const usedBytes = this.lentBytes - (this.#overdraft?.length ?? 0);
-    const share = sizeBytes <= SMALL_BYTES ? 1 : LARGE_SHARE;
     return usedBytes + sizeClass(sizeBytes) <= this.maxBytes * share;
   }
 

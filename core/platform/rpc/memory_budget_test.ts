@@ -21,3 +21,14 @@ Deno.test("MemoryBudget keeps room for small buffers, and lets clients take turn
   strictEqual(await canceled.buffer, null);
   strictEqual(budget.waitingCount, 0);
 });
+
+Deno.test("MemoryBudget lends a bounded reserve when clients have spent the budget", () => {
+  const budget = new MemoryBudget(MIB);
+  const countOf = (request: MemoryBudget["request"]) => {
+    let count = 0;
+    while (request.call(budget, 64 * KIB, "a") instanceof Uint8Array) count++;
+    return count;
+  };
+  strictEqual(countOf(budget.request), 17); // With the overdraft.
+  strictEqual(countOf(budget.requestReserved), 4);
+});

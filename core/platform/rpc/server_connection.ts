@@ -9,7 +9,8 @@
 // Responses leave in batches, together with those of other connections.
 //
 // When the memory budget is spent, a client's connection is not read until its request has
-// a buffer. Requests that fit the connection's own buffer, and other nodes, never wait.
+// a buffer. Requests that fit the connection's own buffer never wait, and other nodes have a
+// reserve.
 //
 // If a listener requires authentication, a connection is a "stranger" until `admit`:
 // its frames must be small and arrive promptly, and they use a memory budget that all
@@ -106,7 +107,7 @@ export type FrameHandler = (
   connection: ServerConnection,
 ) => Outcome;
 
-/** Nodes never wait for memory. They and administrators are served beyond the connection limits. */
+/** Nodes may use the reserve of memory. They and administrators are served beyond the connection limits. */
 export type ConnectionRole = "client" | "administrator" | "node";
 
 export interface ConnectionLimits {
@@ -301,9 +302,7 @@ export class ServerConnection {
   /** A buffer for a large response, within the budget. */
   takeResponseBuffer(sizeBytes: number): Granted {
     if (!this.#isOpen) return Promise.resolve(null);
-    const { responseMemory } = this.#shared;
-    if (this.role === "node") return responseMemory.take(sizeBytes);
-    return this.#memoryWaits.request(responseMemory, sizeBytes, this.owner);
+    return this.#requestMemory(this.#shared.responseMemory, sizeBytes);
   }
 
   /** Serves no further request for a while; responses are still sent. */
@@ -458,9 +457,7 @@ export class ServerConnection {
     if (neededBytes === 0 || budget.hasPlenty(neededBytes)) return null;
     const frameBytes = this.#reader.shrink();
     if (frameBytes === 0) return null;
-    const granted = this.role === "node"
-      ? budget.take(frameBytes)
-      : this.#memoryWaits.request(budget, frameBytes, this.owner);
+    const granted = this.#requestMemory(budget, frameBytes);
     if (granted instanceof Uint8Array) {
       this.#reader.adopt(granted);
       return null;
@@ -470,6 +467,14 @@ export class ServerConnection {
     return granted.then((buffer) => {
       if (buffer !== null) this.#reader.adopt(buffer);
     });
+  }
+
+  #requestMemory(budget: MemoryBudget, sizeBytes: number): Granted {
+    return this.#memoryWaits.add(
+      this.role === "node"
+        ? budget.requestReserved(sizeBytes, this.owner)
+        : budget.request(sizeBytes, this.owner),
+    );
   }
 
   #serveFrames(): Served {
