@@ -369,7 +369,7 @@ export class RpcServer {
       isTls && !own.isPreferred &&
       this.#tlsPlaceCount >= limits.tlsConnectionsMax
     ) {
-      return `${this.#tlsPlaceCount} TLS connections are open already (the node's memory limit; max.connections overrides it)`;
+      return `${this.#tlsPlaceCount} TLS connections are open already (memory.limit.bytes; max.connections overrides it)`;
     }
     const count = own.isPreferred ? ownCount : this.#placeCount;
     return count >= limits.connectionsMax

@@ -809,7 +809,8 @@ export const brokerRowsUsed = {
     importance: "medium",
     doc:
       "The memory of this node, from which its budgets follow. With -1, it is the " +
-      "limit of the node's cgroup, or the machine's memory. Specific to kq.",
+      "limit of the node's cgroup, or the machine's memory. Only a value that you set " +
+      "also limits request sizes, TLS connections and producer ids. Specific to kq.",
   },
   "message.max.bytes": {
     type: "int",
@@ -959,7 +960,7 @@ export const brokerRowsUsed = {
     dynamic: "cluster-wide",
     doc: "How many producer ids a broker keeps, summed over its partitions. " +
       "Beyond that, the oldest idle ids of the partitions with the most ids " +
-      "expire early. If it is not set, `memory.limit.bytes` may lower it. Specific to kq.",
+      "expire early. Setting `memory.limit.bytes` may lower its default. Specific to kq.",
   },
   "queued.max.request.bytes": {
     type: "long",

@@ -2,6 +2,10 @@
 //
 // The runtime, its threads and the metadata take a fixed part. Each budget is a share of
 // the rest, up to the size that a machine with plenty of memory uses.
+//
+// Most budgets only make clients wait. Those that reject a request or a connection, or
+// expire a producer id, apply only if the operator has set `memory.limit.bytes`: a workload
+// that uses little of the other budgets may exceed one of them and still fit.
 
 import { GIB, KIB, MIB } from "../../base/units.ts";
 import type { BrokerConfig } from "./broker_config.ts";
@@ -15,7 +19,7 @@ const BYTES_PER_THREAD = 192 * MIB;
 /** A TLS connection in use, with the smallest buffers. */
 const TLS_CONNECTION_BYTES = 80 * KIB;
 
-/** The budgets of one broker. */
+/** The budgets of one broker; `Infinity` where there is none. */
 export interface MemoryBudgets {
   /** The broker's share of the node's limit; `Infinity` if that is unknown. */
   readonly limitBytes: number;
@@ -52,20 +56,21 @@ export function memoryBudgets(
   const spareBytes = Math.max(limitBytes - FIXED_BYTES, SPARE_MIN_BYTES);
   const share = (divisor: number, max = Infinity) =>
     Math.min(Math.floor(spareBytes / divisor), max);
+  const ifSet = (limit: number) => setBytes > 0 ? limit : Infinity;
   // The other budgets stop growing, so producer ids get more of a larger node.
   const producerBytes = Math.max(share(4), share(2) - 80 * MIB);
   return {
     limitBytes,
     requestBytes: share(10, 256 * MIB),
-    requestMaxBytes: share(3),
-    decompressedBytes: share(2),
+    requestMaxBytes: ifSet(share(3)),
+    decompressedBytes: ifSet(share(2)),
     responseBytes: share(10, 256 * MIB),
     tlsBytes: share(10),
-    tlsConnectionCount: share(TLS_CONNECTION_BYTES),
+    tlsConnectionCount: ifSet(share(TLS_CONNECTION_BYTES)),
     queuedWriteBytes: share(16),
     cleanerBytes: share(8, 2 * GIB),
     remoteCacheBytes: share(5),
-    producerIdCount: Math.floor(producerBytes / PRODUCER_ID_BYTES),
+    producerIdCount: ifSet(Math.floor(producerBytes / PRODUCER_ID_BYTES)),
     threadCount: Math.max(1, share(BYTES_PER_THREAD)),
   };
 }
