@@ -121,6 +121,7 @@ export class BrokerServices {
       security: links,
       metrics: metrics.replication,
       isDiskFull: () => logDirs.isAnyFull,
+      queuedWriteMaxBytes: configuration.budgets.queuedWriteBytes,
       rebuild,
       onSilent: (brokerId) => this.peers.disconnect(brokerId),
       logger: loggerOf("replication"),

@@ -34,6 +34,8 @@ interface ReplicaManagerOptions {
   readonly metrics: ReplicationMetrics;
   /** Whether some log directory is at `log.dirs.min.free.bytes`. */
   readonly isDiskFull: () => boolean;
+  /** The memory budget for records that wait for the disks. */
+  readonly queuedWriteMaxBytes: number;
   /** Called when another broker has stopped responding. */
   readonly onSilent: (brokerId: number) => void;
   /** Sets a replica's log aside, to replicate it again. */
@@ -78,6 +80,7 @@ export class ReplicaManager {
       host,
       lookups: this.#lookups,
       rebuild: options.rebuild,
+      queuedWriteMaxBytes: options.queuedWriteMaxBytes,
       onResponse: (leaderId, hasRecords) => {
         if (hasRecords || !this.heartbeats.isProbing(leaderId)) {
           respondedMs.set(leaderId, host.clock.monotonicMs());

@@ -86,6 +86,8 @@ export interface ReplicaFetcherOptions {
   /** Connections on which no long poll delays a request. */
   readonly lookups: BrokerCalls;
   readonly throttle: ReplicationThrottle;
+  /** While a log directory has this much to write, nothing more is fetched. */
+  readonly queuedWriteMaxBytes: number;
   /** Called for each fetch response, which shows that the leader can be reached. */
   readonly onResponse: (leaderId: number, hasRecords: boolean) => void;
   /** Sets a replica's log aside, to replicate it again. */
@@ -372,9 +374,15 @@ export class ReplicaFetcher {
     const all = this.#unwritten;
     this.#unwritten = [];
     // A log directory writes in order.
-    const last = new Map<unknown, Promise<void>>();
+    const last = new Map<PartitionLog["writer"], Promise<void>>();
     for (const { log, written } of all) last.set(log.writer, written);
     await this.#briefly([...last.values()]);
+    // Otherwise a follower that is behind queues a fetch's records for each of its partitions.
+    for (const [writer, written] of last) {
+      if (writer && writer.queuedBytes >= this.#options.queuedWriteMaxBytes) {
+        await writer.unlessStalled(() => written).catch(() => {});
+      }
+    }
     for (const { partition, log, asked, endOffset, written, follow } of all) {
       const isAsked = this.#session.asked(partition) === asked;
       const isWritten = log.written === null && log.isOpen &&

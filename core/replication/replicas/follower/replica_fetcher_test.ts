@@ -90,6 +90,7 @@ function withFollower(
         brokerId: 1,
         config: () => config,
       }),
+      queuedWriteMaxBytes: Infinity,
       holds,
       logger: () => {},
       peers: peers as unknown as PeerBrokers,
