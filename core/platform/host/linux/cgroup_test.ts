@@ -18,3 +18,34 @@ Deno.test("cgroupLimitBytes() takes the lowest limit on the path to the process'
   strictEqual(limitOf("4:memory:/docker/1\n0::/\n", container), 300);
   strictEqual(limitOf("", {}), Infinity);
 });
+
+// The formats are those of the kernel's Documentation/admin-guide/cgroup-v2.rst.
+Deno.test("cgroupLimitBytes() reads the nested groups of version 2", () => {
+  const pod = "kubepods.slice/kubepods-pod1.slice";
+  const own = `${pod}/cri-containerd-2.scope`;
+  // The root group has no such files.
+  const unlimited = Object.fromEntries(
+    ["kubepods.slice", pod, own].flatMap((group) =>
+      ["max", "high"].map((name) => [`${group}/memory.${name}`, "max\n"])
+    ),
+  );
+  const limitWith = (files: Record<string, string>) =>
+    limitOf(`0::/${own}\n`, { ...unlimited, ...files });
+  const container = { [`${own}/memory.max`]: "536870912\n" };
+  strictEqual(limitWith({}), Infinity);
+  strictEqual(limitWith(container), 536870912);
+  strictEqual(
+    limitWith({ ...container, "kubepods.slice/memory.max": "8589934592\n" }),
+    536870912,
+  );
+  strictEqual(
+    limitWith({ ...container, [`${pod}/memory.max`]: "268435456\n" }),
+    268435456,
+  );
+  strictEqual(
+    limitWith({ [`${pod}/other.scope/memory.max`]: "4096\n" }),
+    Infinity,
+  );
+  // Version 1 may still hold other controllers.
+  strictEqual(limitOf(`1:net_cls:/\n0::/${own}\n`, container), 536870912);
+});
