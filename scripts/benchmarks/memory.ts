@@ -174,8 +174,14 @@ async function measureSite(limitMb: number, all: Load[]) {
   // A node in use has started its threads.
   await withNeighbor(site, () => sleep(systemHost.clock, 3000));
   const before = resident();
-  for (const load of loads) await measure(site, load);
-  if (limitMb < LIMIT_MB) return;
+  for (const load of loads) {
+    // A load that fails does not cost the other rows.
+    await measure(site, load).catch(({ message }: Error) => {
+      Deno.exitCode = 1;
+      printRow(load[0], `failed: ${message.replace(/\s+/g, " ")}`, "", "");
+    });
+  }
+  if (limitMb < LIMIT_MB || site.nodes.some((node) => node.hasEnded)) return;
   await sleep(systemHost.clock, MINUTE_MS);
   const after = resident();
   if (after.some((mb, index) => mb - before[index] > KEPT_MAX_MB)) {
