@@ -4,6 +4,7 @@
 import { BULK_READ_BYTES } from "../linux/batch_scheduling.ts";
 import { hostError } from "./error.ts";
 import { denoNames } from "./names.ts";
+import { type SocketRead, socketRead } from "./socket_read.ts";
 import { type ServerSockets, serverSockets } from "./server_sockets.ts";
 import { OffloadedWrites } from "../linux/offloaded_write.ts";
 import { PolledSocket } from "../linux/poller.ts";
@@ -60,6 +61,7 @@ export class DenoConnection implements Connection, PolledReads {
   readonly writePieces?: Connection["writePieces"];
   readonly polled?: PolledReads;
   readonly #socket: Deno.TcpConn;
+  readonly #read: SocketRead;
   readonly #polled: PolledSocket | null = null;
   readonly #descriptor: number | null;
   readonly #accepted: ServerSockets | null;
@@ -70,6 +72,7 @@ export class DenoConnection implements Connection, PolledReads {
   constructor(socket: Deno.TcpConn, accepted: ServerSockets | null = null) {
     this.#accepted = accepted;
     this.#socket = socket;
+    this.#read = socketRead(socket);
     this.peer = formatAddress(socket.remoteAddr);
     this.local = formatAddress(socket.localAddr);
     accepted?.retain();
@@ -108,7 +111,7 @@ export class DenoConnection implements Connection, PolledReads {
       this.#accepted?.bulk.received(count);
       if (count > 0) return Promise.resolve(count);
     }
-    return this.#socket.read(target).then(this.#onRead, this.#onReadError);
+    return this.#read(target).then(this.#onRead, this.#onReadError);
   }
 
   whenReadable(run: () => void): boolean {

@@ -21,9 +21,16 @@ const RENO = new TextEncoder().encode("reno");
 
 /** The descriptor of an accepted connection; `null` if direct access is not available. */
 export function descriptorOf(socket: Deno.TcpConn): number | null {
-  if (linux() === null) return null;
+  return linux() === null ? null : internalField(socket, "fd");
+}
+
+/** A number that Deno keeps in a private field of a socket; `null` if there is none. */
+export function internalField(
+  socket: Deno.TcpConn,
+  name: "fd" | "rid",
+): number | null {
   const key = Object.getOwnPropertySymbols(socket).find(({ description }) =>
-    description === "Deno.internal.fd"
+    description === `Deno.internal.${name}`
   );
   const value = key === undefined ? null : Reflect.get(socket, key);
   return typeof value === "number" ? value : null;
