@@ -16,7 +16,7 @@ const BYTES_PER_US = 8000;
 /** Less than for other jobs, because the main thread serves other connections while a send waits for a core. */
 const SPARE_SHARE_MIN = 0.25;
 /** Fewer sockets are never polled. */
-const POLLED_SOCKETS_MIN = 16;
+const POLLED_SOCKETS_MIN = 256;
 
 export class ServerSockets {
   readonly bulk: BulkWatch = new BulkWatch();
