@@ -2,7 +2,8 @@
 //
 // They are gathered into blocks, with one write in flight. A file is read only when the
 // socket has buffer space, so a client that does not read holds one block. Blocks are small
-// while the thread's writes in flight exceed their budget.
+// while the thread's writes in flight exceed their budget. Sockets with much to send take
+// turns; the others send at once.
 
 import type { Socket } from "node:net";
 import type { FileRange } from "../../../base/file_range.ts";
@@ -11,9 +12,9 @@ import { KIB } from "../../../base/units.ts";
 import type { BulkWatch } from "../../linux/batch_scheduling.ts";
 import { freeBuffer } from "../../../base/free_buffer.ts";
 import { systemHost } from "../../system_host.ts";
-import { Turn } from "../../turns.ts";
 import { failureOf, SEND_WINDOW_BYTES, ToMain, toPayload } from "./messages.ts";
 import { RangeReader } from "./range_reader.ts";
+import { SendTurns } from "./send_turns.ts";
 import { NARROW_BYTES, socketBuffers } from "../../node/socket_buffers.ts";
 
 /** What a socket needs from its thread. */
@@ -26,17 +27,18 @@ export interface ThreadContext {
 }
 
 const BLOCK_BYTES = 256 * KIB;
+const SMALL_BYTES = BLOCK_BYTES / 4;
 const FREE_BLOCKS_MAX = 16;
 const freeBlocks: Uint8Array<ArrayBuffer>[] = [];
 /** The memory of the writes in flight of all sockets of this thread. */
 let totalWritingBytes = 0;
+const turns = new SendTurns(systemHost.clock);
 
 export class SendQueue {
   readonly #socket: Socket;
   readonly #context: ThreadContext;
   readonly #onError: (error: Error) => void;
   readonly #items: (Uint8Array | RangeReader)[] = [];
-  readonly #turn = new Turn(systemHost.clock);
   /** What has left the queue and is not reported yet. */
   #takenBytes = 0;
   #readRangeCount = 0;
@@ -101,35 +103,52 @@ export class SendQueue {
 
   readonly #send = (): void => {
     if (!this.#isOpen) return;
-    const items = this.#items;
-    if (items.length === 0) {
+    if (this.#items.length === 0) {
       this.#isIdle = true;
       return this.#onSent?.();
     }
+    if (this.#queuedBytes() > SMALL_BYTES) turns.take(this.#sendInTurn);
+    else this.#sendBlock();
+  };
+
+  readonly #sendInTurn = (): void => {
+    if (!this.#isOpen) return;
     const beganMs = performance.now();
+    this.#sendBlock();
+    turns.use(performance.now() - beganMs);
+  };
+
+  #sendBlock(): void {
+    const items = this.#items;
     const [first] = items;
     if (first instanceof Uint8Array && items.length === 1) {
       items.length = 0;
       this.#takenBytes += first.length;
-      return this.#write(first, beganMs);
+      return this.#write(first);
     }
     const block = this.#newBlock();
     const count = this.#fill(block);
-    if (count > 0) this.#write(block.subarray(0, count), beganMs);
+    if (count > 0) this.#write(block.subarray(0, count));
     else recycle(block);
-  };
+  }
 
-  #newBlock(): Uint8Array<ArrayBuffer> {
-    const isScarce = totalWritingBytes > socketBuffers.maxBytes;
+  /** Exact only up to `SMALL_BYTES`. */
+  #queuedBytes(): number {
     let sizeBytes = 0;
     for (const item of this.#items) {
       sizeBytes += item instanceof Uint8Array ? item.length : BLOCK_BYTES;
-      if (isScarce && sizeBytes > NARROW_BYTES) return newBytes(NARROW_BYTES);
-      if (sizeBytes > BLOCK_BYTES / 4) {
-        return freeBlocks.pop() ?? new Uint8Array(BLOCK_BYTES);
-      }
+      if (sizeBytes > SMALL_BYTES) break;
     }
-    return newBytes(sizeBytes);
+    return sizeBytes;
+  }
+
+  #newBlock(): Uint8Array<ArrayBuffer> {
+    const sizeBytes = this.#queuedBytes();
+    if (totalWritingBytes > socketBuffers.maxBytes) {
+      return newBytes(Math.min(sizeBytes, NARROW_BYTES));
+    }
+    if (sizeBytes <= SMALL_BYTES) return newBytes(sizeBytes);
+    return freeBlocks.pop() ?? new Uint8Array(BLOCK_BYTES);
   }
 
   /** @returns How many bytes it has put into the block. With 0, `#send` is called later. */
@@ -172,20 +191,16 @@ export class SendQueue {
     }
   }
 
-  #write(bytes: Uint8Array, beganMs: number): void {
-    const isLast = this.#items.length === 0;
-    this.#report(isLast);
+  #write(bytes: Uint8Array): void {
+    this.#report(this.#items.length === 0);
     this.#context.bulk.received(bytes.length);
-    let isTurnOver = false;
     this.#setWriting(2 * bytes.length); // With the encrypted copy.
     this.#socket.write(bytes, (error) => {
       this.#setWriting(0);
       if (error) return this.#onError(error);
       recycle(bytes);
-      if (isTurnOver) void this.#turn.next().then(this.#send);
-      else this.#send();
+      this.#send();
     });
-    isTurnOver = !isLast && this.#turn.use(performance.now() - beganMs);
   }
 
   #setWriting(sizeBytes: number): void {
