@@ -226,7 +226,7 @@ test("producers wait for a slow disk without errors, and are named", 1, {
   await Promise.all(Array.from({ length: 40 }, produce));
   match(
     strainLines(world).join(),
-    /wait for memory.*client id "test", with \d+ MiB.*producer_byte_rate/,
+    /wait for memory.*client id "test", with \d+ MiB.*kq quota set .* --client test$/,
   );
 });
 
