@@ -174,19 +174,24 @@ async function measureSite(limitMb: number, all: Load[]) {
   // A node in use has started its threads.
   await withNeighbor(site, () => sleep(systemHost.clock, 3000));
   const before = resident();
+  const hasShrunk = () =>
+    resident().every((mb, index) => mb - before[index] <= KEPT_MAX_MB);
   for (const load of loads) {
+    // A peak must not include what the previous load has left.
+    for (let seconds = 0; seconds < 60 && !hasShrunk(); seconds++) {
+      await sleep(systemHost.clock, 1000);
+    }
     // A load that fails does not cost the other rows.
     await measure(site, load).catch(({ message }: Error) => {
       Deno.exitCode = 1;
       printRow(load[0], `failed: ${message.replace(/\s+/g, " ")}`, "", "");
     });
+    if (site.nodes.some((node) => node.hasEnded)) return;
   }
-  if (limitMb < LIMIT_MB || site.nodes.some((node) => node.hasEnded)) return;
+  if (limitMb < LIMIT_MB) return;
   await sleep(systemHost.clock, MINUTE_MS);
   const after = resident();
-  if (after.some((mb, index) => mb - before[index] > KEPT_MAX_MB)) {
-    Deno.exitCode = 1;
-  }
+  if (!hasShrunk()) Deno.exitCode = 1;
   printRow("each node before these loads", before.join(", "), "", "");
   printRow("each node a minute after them", after.join(", "), "", "");
 }
