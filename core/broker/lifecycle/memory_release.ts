@@ -27,6 +27,7 @@ export function releaseMemoryAfterBursts(options: ReleaseOptions): () => void {
   // Both since the last release.
   let lowestBytes = vitals.residentBytes();
   let mostConnections = 0;
+  let hasReleased = false;
   const check = () => {
     stop = clock.after(INTERVAL_MS, check);
     const busyBefore = busySeconds;
@@ -37,13 +38,16 @@ export function releaseMemoryAfterBursts(options: ReleaseOptions): () => void {
     mostConnections = Math.max(mostConnections, count);
     const isQuiet =
       (busySeconds - busyBefore) * SECOND_MS < INTERVAL_MS * QUIET_SHARE;
+    // What a release has left is the new baseline, unless the next burst has begun.
+    if (hasReleased && isQuiet) lowestBytes = residentBytes;
+    hasReleased = false;
     const hasGrown = residentBytes - lowestBytes >
       Math.max(GROWTH_MIN_BYTES, lowestBytes * GROWTH_MIN_SHARE);
     const haveLeft =
       mostConnections - count > Math.max(CLOSED_CONNECTIONS_MIN, count);
     if (!isQuiet || !(hasGrown || haveLeft)) return;
     options.release();
-    lowestBytes = residentBytes;
+    hasReleased = true;
     mostConnections = count;
   };
   let stop = clock.after(INTERVAL_MS, check);

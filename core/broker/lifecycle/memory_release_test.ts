@@ -1,7 +1,8 @@
-import { strictEqual } from "node:assert/strict";
+import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { MIB, MINUTE_MS } from "../../platform/base/units.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
+import type { Clock } from "../../platform/host/host.ts";
 import { releaseMemoryAfterBursts } from "./memory_release.ts";
 
 Deno.test("memory is released once when a burst is over, and again when its clients have left", () => {
@@ -33,4 +34,30 @@ Deno.test("memory is released once when a burst is over, and again when its clie
     strictEqual(await countAfter({ connections: 5 }), 2);
     stop();
   });
+});
+
+Deno.test("memory is also released after a burst that follows a release at once", () => {
+  let check = () => {};
+  let [residentMb, busySeconds, releaseCount] = [140, 0, 0];
+  const after: Clock["after"] = (_, run) => (check = run, () => {});
+  releaseMemoryAfterBursts({
+    clock: { after } as Clock,
+    vitals: {
+      residentBytes: () => residentMb * MIB,
+      loopBusySeconds: () => busySeconds,
+    },
+    connectionCount: () => 1,
+    release: () => releaseCount++,
+  });
+  const intervals = [[440, 9], [440, 0], [300, 9], [280, 0], [200, 0], [
+    200,
+    0,
+  ]];
+  const counts = intervals.map(([mb, seconds]) => {
+    residentMb = mb;
+    busySeconds += seconds;
+    check();
+    return releaseCount;
+  });
+  deepStrictEqual(counts, [0, 1, 1, 2, 2, 2]);
 });
