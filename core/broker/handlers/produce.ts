@@ -268,7 +268,8 @@ function append(
   if (checks instanceof Promise) {
     return checks.then((done) => append(request, context, done));
   }
-  return exceedsSlice(request) || hasFullQueue(context.broker)
+  const costBytes = requestCostBytes(request);
+  return costBytes > SLICE_BYTES || hasFullQueue(context.broker, costBytes)
     ? appendInSlices(request, context, checks)
     : appendAll(request, context, checks);
 }
@@ -296,12 +297,12 @@ function appendCostBytes({ records }: PartitionData): number {
   return APPEND_BYTES + (records?.length ?? 0);
 }
 
-function exceedsSlice({ topicData }: ProduceRequest): boolean {
+function requestCostBytes({ topicData }: ProduceRequest): number {
   let costBytes = 0;
   for (const { partitionData } of topicData) {
     for (const data of partitionData) costBytes += appendCostBytes(data);
   }
-  return costBytes > SLICE_BYTES;
+  return costBytes;
 }
 
 /** As `appendAll`, for a request that would hold the event loop, or has to wait for a disk. */
@@ -311,6 +312,7 @@ async function appendInSlices(
   checks: Checks,
 ): Promise<PartitionResult[]> {
   const { broker } = context;
+  const requestBytes = requestCostBytes(request);
   const results: PartitionResult[] = [];
   let options = appendOptions(request, context, checks);
   let costBytes = 0;
@@ -322,6 +324,7 @@ async function appendInSlices(
           : queueWait(
             broker.partitions.find(name, data.index)?.log?.writer,
             broker,
+            requestBytes,
           );
         if (wait === null) break;
         await wait;
