@@ -268,7 +268,7 @@ test("no client auto-creates a topic while a restore replaces it", async ({ a })
     requestCount++;
     autoCreation.start(
       "t",
-      { mayCreate: true, apiVersion: 12 },
+      { mayCreate: true, apiVersion: 12, isOwnClient: false },
       BROKER_ITSELF,
       () => true,
     );
