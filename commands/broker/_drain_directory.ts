@@ -276,7 +276,7 @@ function reportResult(
     normalPath(metadataPath ?? "") === normalPath(source.path)
   ) {
     context.note(
-      `warning: ${source.path} is also this node's metadata directory, which a drain does not move: before you remove it, stop the node and copy its coordinator folder, if any, to the first of the other log directories`,
+      `warning: ${source.path} is also this node's metadata directory, which a drain does not move: before you remove it, stop the node and copy its coordinator folder, if any, to the first of the other log directories, and point metadata.log.dir there if it is set`,
     );
   }
   return ExitCode.DONE;

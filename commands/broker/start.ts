@@ -378,7 +378,7 @@ function readyLine(broker: RunningBroker, config: BrokerConfig): string {
     ({ listener, address, ...advertisedAs }) => {
       const bound = hostAndPort(address);
       const known = hostAndPort(advertisedAs);
-      const forClients = known === bound ? "" : ` (advertised as ${known})`;
+      const forClients = known === bound ? "" : ` (clients are told ${known})`;
       return `${listener}://${bound}${forClients}`;
     },
   );

@@ -158,10 +158,10 @@ async function configure(
   };
 }
 
-/** From `PLAINTEXT://127.0.0.1:9092 (advertised as …), data in …`. */
+/** From `PLAINTEXT://127.0.0.1:9092 (clients are told …), data in …`. */
 function clientsAddress(ready: string): string {
   const [, bound, advertisedAs] =
-    /^\w+:\/\/([^\s,]+)(?: \(advertised as ([^)]+)\))?/.exec(ready) ?? [];
+    /^\w+:\/\/([^\s,]+)(?: \(clients are told ([^)]+)\))?/.exec(ready) ?? [];
   return advertisedAs ?? bound ?? ready;
 }
 

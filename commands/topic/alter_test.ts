@@ -20,6 +20,7 @@ Deno.test("topic alter checks every step before the first", () =>
         ["-p 2 --replication-factor 1"],
         ["-c min.insync.replicas=3 --replication-factor 1"],
         ["--replication-factor 9"],
+        ["-p 1 --replication-factor 9"],
         ["-p 2", "tenant"],
         ["--replication-factor 3", "tenant"],
       ] as const

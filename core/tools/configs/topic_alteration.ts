@@ -21,6 +21,7 @@ import {
   movesOfAddedPartitions,
   startFactorPlan,
 } from "../reassignment/factor_plan.ts";
+import { planFactor } from "../reassignment/replication_factor.ts";
 import { requireAlterCluster } from "../access/permissions.ts";
 import { hasName } from "../inventory/read_errors.ts";
 
@@ -136,6 +137,10 @@ export async function planAlteration(
     !rejected.has(name) ||
     (changes.length > 0 && hasName(rejected.get(name), "INVALID_PARTITIONS"))
   );
+  if (factor !== undefined && configured.length > names.length) {
+    // An impossible factor also keeps the settings from topics that have enough partitions.
+    await planFactor(admin, configured, factor);
+  }
   const isCompound =
     configured.length * (steps.length + (replicas === null ? 0 : 1)) > 1;
   return {

@@ -33,7 +33,7 @@ ended() {
 start KAFKA_NODE_ID=1 KAFKA_HTTP_LISTENERS=127.0.0.1:9404
 await_broker inside kq cluster info
 echo a | quietly inside sh -c 'kq topic create orders && kq produce orders'
-expect "localhost is advertised" 1 "$(grep -c 'advertised as localhost:9092' broker.log)"
+expect "localhost is advertised" 1 "$(grep -c 'told localhost:9092' broker.log)"
 for path in page.js metrics; do
   expect "/$path is served" 200 "$(nsenter --net --target $(first) curl -s --noproxy '*' --compressed -o answer -w '%{http_code}' "127.0.0.1:9404/$path")"
 done
