@@ -11,6 +11,8 @@ const QUEUED_MAX_BYTES = 85 * MIB;
 /** A request up to this size may fill the whole share. */
 const SMALL_BYTES = 128 * KIB;
 const LARGE_SHARE = 3 / 4;
+/** After this wait, a large request counts as small, so that small ones cannot starve it. */
+const OVERTAKEN_MAX_MS = 5000;
 
 interface Storage {
   readonly logDirs: LogDirs;
@@ -28,9 +30,10 @@ export function hasFullQueue(storage: Storage, requestBytes: number): boolean {
 export function queueWait(
   writer: DirectoryWriter | null | undefined,
   storage: Storage,
-  requestBytes: number,
+  { requestBytes, waitedMs }: { requestBytes: number; waitedMs: number },
 ): Promise<void> | null {
-  if (!writer || !isFull(writer, storage, requestBytes)) return null;
+  const sizeBytes = waitedMs < OVERTAKEN_MAX_MS ? requestBytes : 0;
+  if (!writer || !isFull(writer, storage, sizeBytes)) return null;
   return writer.unlessStalled(() => writer.whenDone()!).catch(() => {});
 }
 

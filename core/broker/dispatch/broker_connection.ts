@@ -17,7 +17,12 @@ import { batchProducerId } from "../../platform/record/batch_header.ts";
 import type { Granted } from "../../platform/rpc/connection_memory.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { clientKey } from "../common/top_clients.ts";
-import { mayHaveRole, OPENING_APIS, roleOf } from "./connection_role.ts";
+import {
+  mayHaveRole,
+  namesBroker,
+  OPENING_APIS,
+  roleOf,
+} from "./connection_role.ts";
 
 /** Bounds the memory of a connection that outlives many topics. */
 const PRODUCED_TOPICS_MAX = 10_000;
@@ -67,7 +72,10 @@ export class BrokerConnection implements ClientConnection {
     const { exceededLimit } = connection;
     if (this.#isIdentified && !exceededLimit && !api.isBetweenBrokers) return;
     if (!this.#isIdentified) connection.owner = clientKey(this);
-    if (!OPENING_APIS.has(api.key)) {
+    const isOpening = OPENING_APIS.has(api.key);
+    connection.mayBeNode = isOpening && !this.#isIdentified &&
+      namesBroker(context.clientId ?? "");
+    if (!isOpening) {
       this.#isIdentified = true;
       if (connection.role !== "node") {
         connection.role = roleOf(api, request, context);

@@ -83,6 +83,7 @@ export function mayHaveRole(
     CONTROLLER_ID.test(clientId ?? "");
 }
 
-function namesBroker(clientId: string): boolean {
+/** Whether a client id is one that brokers use. */
+export function namesBroker(clientId: string): boolean {
   return clientId === BROKER_CLIENT_ID || BROKER_ID.test(clientId);
 }

@@ -313,6 +313,7 @@ async function appendInSlices(
 ): Promise<PartitionResult[]> {
   const { broker } = context;
   const requestBytes = requestCostBytes(request);
+  const beganMs = broker.host.clock.monotonicMs();
   const results: PartitionResult[] = [];
   let options = appendOptions(request, context, checks);
   let costBytes = 0;
@@ -324,7 +325,10 @@ async function appendInSlices(
           : queueWait(
             broker.partitions.find(name, data.index)?.log?.writer,
             broker,
-            requestBytes,
+            {
+              requestBytes,
+              waitedMs: broker.host.clock.monotonicMs() - beganMs,
+            },
           );
         if (wait === null) break;
         await wait;

@@ -121,7 +121,10 @@ export class BrokerServices {
       security: links,
       metrics: metrics.replication,
       isDiskFull: () => logDirs.isAnyFull,
-      queuedWriteMaxBytes: configuration.budgets.queuedWriteBytes,
+      // A fetcher serves all directories, so one hanging disk must not make it wait.
+      queuedWriteMaxBytes: logDirs.directories.length > 1
+        ? Infinity
+        : configuration.budgets.queuedWriteBytes,
       rebuild,
       onSilent: (brokerId) => this.peers.disconnect(brokerId),
       logger: loggerOf("replication"),

@@ -39,6 +39,8 @@ export class MemoryBudget extends BufferPool {
   stuckTickCount = 0;
   /** By the logarithm of the size. */
   readonly #queues = Array.from({ length: 32 }, () => new FairQueue<Waiter>());
+  /** The waiters that may use the reserve. They are in `#queues` too. */
+  readonly #reserved = new FairQueue<Waiter>();
   #overdraft: Uint8Array | null = null;
   /** The queue that got the last overdraft. */
   #overdrawnIndex = 0;
@@ -58,27 +60,29 @@ export class MemoryBudget extends BufferPool {
       this.lentBytes + sizeBytes <= this.maxBytes / 2;
   }
 
-  /** A buffer as from `take`, or a place in the queue for it. */
-  request(sizeBytes: number, owner: string): Uint8Array | MemoryWait {
+  /**
+   * A buffer as from `take`, or a place in the queue for it.
+   *
+   * @param usesReserve It waits only while the reserve is spent too.
+   */
+  request(
+    sizeBytes: number,
+    owner: string,
+    usesReserve = false,
+  ): Uint8Array | MemoryWait {
     // No waiter fits, so this overtakes only larger ones.
-    if (this.#fits(sizeBytes)) return this.take(sizeBytes);
+    if (this.#fits(sizeBytes, usesReserve)) return this.take(sizeBytes);
     if (this.#overdraft === null) return this.#overdraft = this.take(sizeBytes);
     const { promise, resolve } = Promise.withResolvers<Uint8Array | null>();
     const waiter = { owner, sizeBytes, resolve };
     this.#queues[32 - Math.clz32(sizeBytes - 1)].push(waiter);
+    if (usesReserve) this.#reserved.push(waiter);
     this.waitingCount++;
     return {
       sizeBytes,
       buffer: promise,
       cancel: () => this.#end(waiter, null),
     };
-  }
-
-  /** As `request`, but it waits only once the reserve is spent too. */
-  requestReserved(sizeBytes: number, owner: string): Uint8Array | MemoryWait {
-    return this.#fits(sizeBytes, 1 + RESERVE_SHARE)
-      ? this.take(sizeBytes)
-      : this.request(sizeBytes, owner);
   }
 
   tick(): void {
@@ -91,24 +95,27 @@ export class MemoryBudget extends BufferPool {
     if (this.waitingCount > 0) this.#grant();
   }
 
-  #fits(
-    sizeBytes: number,
-    share = sizeBytes <= SMALL_BYTES ? 1 : LARGE_SHARE,
-  ): boolean {
+  #fits(sizeBytes: number, usesReserve: boolean): boolean {
+    const clientShare = sizeBytes <= SMALL_BYTES ? 1 : LARGE_SHARE;
+    const share = usesReserve ? 1 + RESERVE_SHARE : clientShare;
     const usedBytes = this.lentBytes - (this.#overdraft?.length ?? 0);
     return usedBytes + sizeClass(sizeBytes) <= this.maxBytes * share;
   }
 
   #grant(): void {
-    for (const queue of this.#queues) {
-      for (let next; (next = firstOf(queue)) && this.#fits(next.sizeBytes);) {
-        this.#end(next, this.take(next.sizeBytes));
-      }
-    }
+    this.#grantFrom(this.#reserved);
+    for (const queue of this.#queues) this.#grantFrom(queue);
     while (this.#overdraft === null && this.waitingCount > 0) {
       this.#overdrawnIndex = (this.#overdrawnIndex + 1) % this.#queues.length;
       const next = firstOf(this.#queues[this.#overdrawnIndex]);
       if (next) this.#end(next, this.#overdraft = this.take(next.sizeBytes));
+    }
+  }
+
+  #grantFrom(queue: FairQueue<Waiter>): void {
+    for (let next = firstOf(queue); next; next = firstOf(queue)) {
+      if (!this.#fits(next.sizeBytes, queue === this.#reserved)) return;
+      this.#end(next, this.take(next.sizeBytes));
     }
   }
 
@@ -117,7 +124,9 @@ export class MemoryBudget extends BufferPool {
     if (buffer !== null) this.stuckTickCount = 0;
     waiter.resolve(buffer);
     waiter.resolve = null;
-    if (--this.waitingCount === 0) this.#queues.forEach(firstOf);
+    if (--this.waitingCount > 0) return;
+    firstOf(this.#reserved);
+    this.#queues.forEach(firstOf);
   }
 }
 

@@ -22,13 +22,21 @@ Deno.test("MemoryBudget keeps room for small buffers, and lets clients take turn
   strictEqual(budget.waitingCount, 0);
 });
 
-Deno.test("MemoryBudget lends a bounded reserve when clients have spent the budget", () => {
+Deno.test("MemoryBudget lends a bounded reserve when clients have spent the budget", async () => {
   const budget = new MemoryBudget(MIB);
-  const countOf = (request: MemoryBudget["request"]) => {
-    let count = 0;
-    while (request.call(budget, 64 * KIB, "a") instanceof Uint8Array) count++;
-    return count;
+  const takeAll = (usesReserve: boolean) => {
+    const buffers: Uint8Array[] = [];
+    for (;;) {
+      const next = budget.request(64 * KIB, "a", usesReserve);
+      if (!(next instanceof Uint8Array)) return { buffers, wait: next };
+      buffers.push(next);
+    }
   };
-  strictEqual(countOf(budget.request), 17); // With the overdraft.
-  strictEqual(countOf(budget.requestReserved), 4);
+  strictEqual(takeAll(false).buffers.length, 17); // With the overdraft.
+  const { buffers, wait } = takeAll(true);
+  strictEqual(buffers.length, 4);
+  // The client that has waited longer still does not fit.
+  budget.give(buffers[0]);
+  strictEqual(budget.waitingCount, 1);
+  ok(await wait.buffer);
 });

@@ -163,6 +163,8 @@ const PENDING_BYTES = 4 * 1024;
 
 export class ServerConnection {
   role: ConnectionRole = "client";
+  /** Whether it has a node's name, and has not shown its role yet. A follower's first Fetch may need the reserve. */
+  mayBeNode = false;
   /** Names the client. Connections with the same owner share one turn for memory. */
   owner: string;
   /** The connection limit that it exceeds, while it is in the server's reserve. */
@@ -470,10 +472,9 @@ export class ServerConnection {
   }
 
   #requestMemory(budget: MemoryBudget, sizeBytes: number): Granted {
+    const usesReserve = this.role === "node" || this.mayBeNode;
     return this.#memoryWaits.add(
-      this.role === "node"
-        ? budget.requestReserved(sizeBytes, this.owner)
-        : budget.request(sizeBytes, this.owner),
+      budget.request(sizeBytes, this.owner, usesReserve),
     );
   }
 

@@ -7,7 +7,7 @@
 //   encryptedPassword, passwordLength
 //
 // A KRaft-style node without that secret stores `unencrypted:BASE64`. Kafka 4 has no such
-// secret either, and only principals with ClusterAction can read the quorum's data.
+// secret either.
 //
 // Source: KIP-226; observed: what Apache Kafka 3.9.1 writes and reads.
 
