@@ -77,6 +77,12 @@ const JUDGED_BY_LOG: ReadonlySet<number> = new Set([
   ErrorCode.NOT_ENOUGH_REPLICAS,
 ]);
 
+/** Errors of a transaction's verification, after which the log itself rejects later batches as out of order. */
+const UNVERIFIED: ReadonlySet<number> = new Set([
+  ErrorCode.TRANSACTION_ABORTABLE,
+  ErrorCode.INVALID_TXN_STATE,
+]);
+
 /** First version whose response names the current leader. */
 const LEADERS_SINCE = 10;
 
@@ -420,7 +426,9 @@ function appendOne(
     countAppended(broker.metrics, topic, records ?? NO_RECORDS, appended);
     return { kind: "appended", partition, appended };
   } catch (error) {
-    broker.admission.rejected.add(nameOrId(topic), index, records);
+    if (!(error instanceof KafkaError && UNVERIFIED.has(error.code))) {
+      broker.admission.rejected.add(nameOrId(topic), index, records);
+    }
     if (broker.partitions.find(topic, index) !== undefined) {
       countRejected(broker.metrics, topic, records ?? NO_RECORDS, error);
     }
