@@ -1,5 +1,8 @@
 // Returns memory to the system once a burst is over. That holds the event loop briefly,
 // so it happens only on a quiet broker that has grown, or has lost many connections.
+//
+// Any collection on a quiet broker also drops the object shapes of requests, and with them the
+// optimized code of the request path. So the growth must matter in relation to the node's limit.
 
 import { MIB, SECOND_MS } from "../../platform/base/units.ts";
 import type { Clock } from "../../platform/host/host.ts";
@@ -8,7 +11,8 @@ import type { Vitals } from "../../platform/host/vitals.ts";
 const INTERVAL_MS = 10 * SECOND_MS;
 /** The share of an interval for which a quiet broker's event loop is busy. */
 const QUIET_SHARE = 0.1;
-const GROWTH_MIN_BYTES = 32 * MIB;
+/** The least growth that is released: a share of the node's limit, within these bounds. */
+const GROWTH_MIN = { share: 1 / 16, minBytes: 32 * MIB, maxBytes: 256 * MIB };
 /** A larger heap takes longer to collect. */
 const GROWTH_MIN_SHARE = 0.2;
 const CLOSED_CONNECTIONS_MIN = 200;
@@ -16,6 +20,8 @@ const CLOSED_CONNECTIONS_MIN = 200;
 interface ReleaseOptions {
   readonly clock: Clock;
   readonly vitals: Pick<Vitals, "residentBytes" | "loopBusySeconds">;
+  /** The broker's memory limit; `Infinity` if that is unknown. */
+  readonly limitBytes: number;
   readonly connectionCount: () => number;
   readonly release: () => void;
 }
@@ -23,9 +29,14 @@ interface ReleaseOptions {
 /** @returns A function that stops it. */
 export function releaseMemoryAfterBursts(options: ReleaseOptions): () => void {
   const { clock, vitals } = options;
+  const growthMinBytes = Math.min(
+    Math.max(options.limitBytes * GROWTH_MIN.share, GROWTH_MIN.minBytes),
+    GROWTH_MIN.maxBytes,
+  );
+  const startBytes = vitals.residentBytes();
   let busySeconds = vitals.loopBusySeconds();
   // Both since the last release.
-  let lowestBytes = vitals.residentBytes();
+  let lowestBytes = startBytes;
   let mostConnections = 0;
   let hasReleased = false;
   const check = () => {
@@ -42,8 +53,8 @@ export function releaseMemoryAfterBursts(options: ReleaseOptions): () => void {
     if (hasReleased && isQuiet) lowestBytes = residentBytes;
     hasReleased = false;
     const hasGrown = residentBytes - lowestBytes >
-      Math.max(GROWTH_MIN_BYTES, lowestBytes * GROWTH_MIN_SHARE);
-    const haveLeft =
+      Math.max(growthMinBytes, lowestBytes * GROWTH_MIN_SHARE);
+    const haveLeft = residentBytes - startBytes > growthMinBytes &&
       mostConnections - count > Math.max(CLOSED_CONNECTIONS_MIN, count);
     if (!isQuiet || !(hasGrown || haveLeft)) return;
     options.release();

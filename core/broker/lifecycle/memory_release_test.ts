@@ -17,6 +17,7 @@ Deno.test("memory is released once when a burst is over, and again when its clie
         residentBytes: () => now.residentMb * MIB,
         loopBusySeconds: () => busySeconds += now.busy,
       },
+      limitBytes: 512 * MIB,
       connectionCount: () => now.connections,
       release: () => count++,
     });
@@ -36,7 +37,8 @@ Deno.test("memory is released once when a burst is over, and again when its clie
   });
 });
 
-Deno.test("memory is also released after a burst that follows a release at once", () => {
+/** @param intervals The resident MiB and the busy seconds of each. @returns The number of releases after each. */
+function releaseCounts(limitMb: number, intervals: number[][]): number[] {
   let check = () => {};
   let [residentMb, busySeconds, releaseCount] = [140, 0, 0];
   const after: Clock["after"] = (_, run) => (check = run, () => {});
@@ -46,18 +48,31 @@ Deno.test("memory is also released after a burst that follows a release at once"
       residentBytes: () => residentMb * MIB,
       loopBusySeconds: () => busySeconds,
     },
+    limitBytes: limitMb * MIB,
     connectionCount: () => 1,
     release: () => releaseCount++,
   });
-  const intervals = [[440, 9], [440, 0], [300, 9], [280, 0], [200, 0], [
-    200,
-    0,
-  ]];
-  const counts = intervals.map(([mb, seconds]) => {
+  return intervals.map(([mb, seconds]) => {
     residentMb = mb;
     busySeconds += seconds;
     check();
     return releaseCount;
   });
-  deepStrictEqual(counts, [0, 1, 1, 2, 2, 2]);
+}
+
+Deno.test("memory is also released after a burst that follows a release at once", () => {
+  deepStrictEqual(
+    releaseCounts(512, [[440, 9], [440, 0], [300, 9], [280, 0], [200, 0], [
+      200,
+      0,
+    ]]),
+    [0, 1, 1, 2, 2, 2],
+  );
+});
+
+Deno.test("a large node keeps its optimized code after an ordinary load", () => {
+  const intervals = [[240, 9], [240, 0], [600, 9], [600, 0]];
+  deepStrictEqual(releaseCounts(8192, intervals), [0, 0, 0, 1]);
+  deepStrictEqual(releaseCounts(Infinity, intervals), [0, 0, 0, 1]);
+  deepStrictEqual(releaseCounts(1024, intervals), [0, 1, 1, 2]);
 });

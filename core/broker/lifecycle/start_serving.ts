@@ -121,6 +121,7 @@ function startMemoryRelease(instance: BrokerInstance): void {
   instance.onClose(releaseMemoryAfterBursts({
     clock,
     vitals: program.vitals,
+    limitBytes: instance.configuration.budgets.limitBytes,
     connectionCount: () => rpcServer.connectionCount,
     release: () => {
       rpcServer.requestMemory.clear();
