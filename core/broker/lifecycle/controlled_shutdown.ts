@@ -100,6 +100,30 @@ export async function controlledShutdown(
   }
 }
 
+/**
+ * Lets another broker become the controller while this one still accepts connections. Some admin
+ * clients keep connecting to the controller of their first Metadata response until they time out.
+ */
+export async function handOverController(
+  clock: Clock,
+  cluster: ClusterMembership,
+): Promise<void> {
+  if (!cluster.isController || cluster.image.brokers.size < 2) return;
+  const endMs = clock.monotonicMs() + METADATA_UPDATE_TIMEOUT_MS;
+  await withDeadline(
+    clock,
+    METADATA_UPDATE_TIMEOUT_MS,
+    cluster.resignAsController(),
+    () => {},
+  );
+  const hasSuccessor = () =>
+    ![-1, cluster.brokerId].includes(cluster.image.controllerId);
+  while (!hasSuccessor() && clock.monotonicMs() < endMs) {
+    await sleep(clock, POLL_MS);
+  }
+  if (hasSuccessor()) await sleep(clock, REDIRECT_MS);
+}
+
 /** @returns The number of partitions that no other broker can lead. */
 async function requestShutdown(
   cluster: ClusterMembership,

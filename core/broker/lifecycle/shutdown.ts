@@ -3,7 +3,10 @@
 
 import { stackOf } from "../../platform/base/logger.ts";
 import type { BrokerInstance, Serving } from "./broker_instance.ts";
-import { controlledShutdown } from "./controlled_shutdown.ts";
+import {
+  controlledShutdown,
+  handOverController,
+} from "./controlled_shutdown.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import { saveTails } from "../../replication/replicas/uncommitted_tails.ts";
 import { withDeadline } from "../../platform/host/deadline.ts";
@@ -98,6 +101,11 @@ async function runControlledShutdown(
     logger: instance.options.logger,
   });
   services.replication.stopFetchers();
+  // Only a KRaft-style broker forwards the requests that still reach it.
+  if (
+    config["controlled.shutdown.enable"] &&
+    broker.quorum?.kind === "controllers"
+  ) await handOverController(instance.options.host.clock, broker.cluster);
 }
 
 /**

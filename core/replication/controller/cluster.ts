@@ -324,6 +324,9 @@ export interface ClusterMembership {
   ): Promise<void>;
   /** Allocates a block of unique producer ids, for this broker if `brokerId` is omitted. */
   allocateProducerIds(brokerId?: number): Promise<ProducerIdBlock>;
+  /** Gives up the controller's role for good, and stays registered. */
+  resignAsController(): Promise<void>;
+
   /** Resigns as controller, deregisters, and stops following the metadata. The session stays open. */
   close(): Promise<void>;
 }

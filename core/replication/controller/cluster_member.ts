@@ -359,18 +359,23 @@ class ClusterMember implements ClusterMembership {
     this.#lookAgain();
     const controllerEpoch = await this.#controller.close();
     if (!wasOpen) return;
-    const { znodes } = this.#options;
-    await Promise.all([
-      this.#znode.remove(),
-      // Not the znode of another broker that has taken over.
-      controllerEpoch === null ? null : quietly(
-        writeFenced(
-          znodes,
-          [{ kind: "delete", path: CONTROLLER, version: -1 }],
-          controllerEpoch,
-        ),
+    await Promise.all([this.#znode.remove(), this.#endEpoch(controllerEpoch)]);
+  }
+
+  async resignAsController(): Promise<void> {
+    await this.#endEpoch(await this.#controller.close());
+  }
+
+  /** Deletes the controller's znode, unless another broker has taken over. */
+  async #endEpoch(controllerEpoch: ControllerEpoch | null): Promise<void> {
+    if (controllerEpoch === null) return;
+    await quietly(
+      writeFenced(
+        this.#options.znodes,
+        [{ kind: "delete", path: CONTROLLER, version: -1 }],
+        controllerEpoch,
       ),
-    ]);
+    );
   }
 
   async #join(): Promise<void> {
