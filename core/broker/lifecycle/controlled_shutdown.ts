@@ -105,23 +105,29 @@ export async function controlledShutdown(
  * clients keep connecting to the controller of their first Metadata response until they time out.
  */
 export async function handOverController(
-  clock: Clock,
-  cluster: ClusterMembership,
+  { clock, cluster, peers }: Pick<
+    ControlledShutdownOptions,
+    "clock" | "cluster" | "peers"
+  >,
 ): Promise<void> {
-  if (!cluster.isController || cluster.image.brokers.size < 2) return;
+  const isAlone = () => cluster.image.brokers.size < 2;
+  if (isAlone()) return;
+  const wasController = cluster.isController;
   const endMs = clock.monotonicMs() + METADATA_UPDATE_TIMEOUT_MS;
-  await withDeadline(
-    clock,
-    METADATA_UPDATE_TIMEOUT_MS,
-    cluster.resignAsController(),
-    () => {},
-  );
-  const hasSuccessor = () =>
-    ![-1, cluster.brokerId].includes(cluster.image.controllerId);
-  while (!hasSuccessor() && clock.monotonicMs() < endMs) {
+  const briefly = (work: Promise<unknown>) =>
+    withDeadline(clock, METADATA_UPDATE_TIMEOUT_MS, work, () => {});
+  // Any other stopping broker must not become the controller either.
+  await briefly(cluster.resignAsController());
+  if (!wasController) return;
+  while ([-1, cluster.brokerId].includes(cluster.image.controllerId)) {
+    if (isAlone() || clock.monotonicMs() >= endMs) return;
     await sleep(clock, POLL_MS);
   }
-  if (hasSuccessor()) await sleep(clock, REDIRECT_MS);
+  await Promise.all([
+    // The successor would otherwise give this broker new leaderships. If it fails, they fail over.
+    briefly(requestShutdown(cluster, peers).catch(() => {})),
+    sleep(clock, REDIRECT_MS),
+  ]);
 }
 
 /** @returns The number of partitions that no other broker can lead. */

@@ -105,7 +105,13 @@ async function runControlledShutdown(
   if (
     config["controlled.shutdown.enable"] &&
     broker.quorum?.kind === "controllers"
-  ) await handOverController(instance.options.host.clock, broker.cluster);
+  ) {
+    await handOverController({
+      clock: instance.options.host.clock,
+      cluster: broker.cluster,
+      peers: services.peers,
+    });
+  }
 }
 
 /**
