@@ -3,6 +3,7 @@
 import { match, ok, strictEqual, throws } from "node:assert/strict";
 import { MIB } from "../../platform/base/units.ts";
 import type { Disk } from "../../platform/host/host.ts";
+import { openTestLogs } from "../../testing/fixtures/log_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { FreeSpace } from "./free_space.ts";
 
@@ -84,4 +85,16 @@ Deno.test("appends trigger a check before the limit is far exceeded, and rarely 
   }
   ok(used.mib > 80 && used.mib < 82, `${used.mib} MiB were let through`);
   ok(used.lookCount < 12, `${used.lookCount} looks`);
+});
+
+Deno.test("a directory that is nearly full at the start rejects the first records", async () => {
+  const sim = simHost(1);
+  sim.disk.capacityBytes = MIB;
+  await sim.run(async () => {
+    const dirs = await openTestLogs(sim.host, {
+      broker: { "log.dirs.min.free.bytes": `${2 * MIB}` },
+    });
+    throws(() => dirs.directories[0].freeSpace.assertEnough(), /nearly full/);
+    await dirs.close();
+  });
 });

@@ -4,7 +4,10 @@
 import type { Logger } from "../../platform/base/logger.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
-import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import {
+  type BrokerConfig,
+  brokerConfig,
+} from "../../platform/config/broker/broker_config.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -31,7 +34,8 @@ import {
 import { isCordonedDirectory } from "../../platform/config/broker/cordoned_directories.ts";
 
 /** Replaces a `producer.id.expiration.check.interval.ms` below 1, which would keep the broker busy. */
-const PRODUCER_CHECK_MS = 600_000;
+const PRODUCER_CHECK_MS =
+  brokerConfig.rows["producer.id.expiration.check.interval.ms"].default;
 const PRODUCER_LIMIT_CHECK_MS = 10_000;
 const SPACE_CHECK_MS = 1000;
 const MANIFEST_INTERVAL_MS = 5000;
@@ -175,6 +179,7 @@ export class LogDirs {
         );
       }
     }
+    dirs.#checkFreeSpace();
     dirs.#startTimers();
     dirs.cleaner.start();
     return dirs;
@@ -471,6 +476,12 @@ export class LogDirs {
     this.#options.onDirectoryFailure?.(path, error);
   }
 
+  #checkFreeSpace(): void {
+    for (const { state, freeSpace } of this.#directories) {
+      if (state.isOnline) freeSpace.look();
+    }
+  }
+
   #startTimers(): void {
     const { config } = this.#options;
     const checkpoint = (kind: CheckpointKind, key: CheckpointIntervalKey) =>
@@ -504,9 +515,7 @@ export class LogDirs {
       );
     }
     this.#every("freeSpace", SPACE_CHECK_MS, () => {
-      for (const { state, freeSpace } of this.#directories) {
-        if (state.isOnline) freeSpace.look();
-      }
+      this.#checkFreeSpace();
       for (const [log, config] of this.#delays.takeDue()) {
         this.#applyConfig(log, config);
       }
