@@ -135,7 +135,7 @@ function cleanableLog(
     setModified: (segment, modifiedMs) =>
       host.disk.setModified(segment.log.path, modifiedMs),
     createCleaned: (first) => storage.createCleaned(first),
-    segmentMaxBytes: freeSpace?.compactedSegmentBytes ?? Infinity,
+    segmentMaxBytes: freeSpace?.compactedSegmentBytes(log.config) ?? Infinity,
     isDiskTight: () => freeSpace?.mayFillUp === true,
     workSpace: async (wantedBytes) =>
       await freeSpace?.workSpace(wantedBytes) ?? UNLIMITED_SPACE,

@@ -1,10 +1,10 @@
 // A seeded simulation of the cleaner on disks of any fill, with crashes. It finishes whenever
-// half of the reserve is free, whatever `segment.bytes` is. With less, it finishes or says why
-// not, and resumes by itself when there is space.
+// half of the reserve is free, unless the log has larger segments. Otherwise it finishes or
+// says why not, and resumes by itself when there is space.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
-import { DAY_MS, KIB, MINUTE_MS } from "../../platform/base/units.ts";
+import { DAY_MS, GIB, KIB, MINUTE_MS } from "../../platform/base/units.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
   appendTest,
@@ -61,9 +61,10 @@ function latestOffsets(log: PartitionLog): number[] {
 async function simulate(seed: number): Promise<void> {
   const sim = simHost(seed, { disk: { syncDelayMs: 2 } });
   const random = new SimRandom(seed);
+  const hasLargeSegments = seed % 3 === 0;
   const topicConfig = testTopicConfig({
     "cleanup.policy": "compact",
-    "segment.bytes": random.pick([50, 400, 4000]) * KIB,
+    ...hasLargeSegments && { "segment.bytes": random.pick([400, 4000]) * KIB },
     "min.cleanable.dirty.ratio": 0,
     "file.delete.delay.ms": DAY_MS,
   });
@@ -72,10 +73,8 @@ async function simulate(seed: number): Promise<void> {
     "log.cleaner.dedupe.buffer.size": `${random.pick([8, 1000]) * KIB}`,
     "log.dirs.min.free.bytes": `${RESERVE_BYTES}`,
   };
-  // As if they had been written on a disk with a larger reserve.
-  const hasLargeSegments = seed % 3 === 0;
   const expected = await sim.run(async () => {
-    if (!hasLargeSegments) sim.disk.capacityBytes = 20 * RESERVE_BYTES;
+    sim.disk.capacityBytes = 20 * RESERVE_BYTES;
     const { dirs, log } = await createTestLog(sim.host, topicConfig);
     fill(log, new CompactionModel(sim.host), random);
     const offsets = latestOffsets(log);
@@ -129,6 +128,33 @@ Deno.test("disks of any fill never stop the cleaner for good", async () => {
   for (let seed = 1; seed <= caseCount(8, 200); seed++) {
     await simulate(seed).catch((cause) => {
       throw new Error(`Seed ${seed} failed`, { cause });
+    });
+  }
+});
+
+Deno.test("an explicit segment.bytes of a compacted log applies unless the disk is tight", async () => {
+  for (
+    const [settings, isTight, segmentCount] of [
+      [{}, false, 4],
+      [{ "segment.bytes": 400 * KIB }, false, 1],
+      [{ "segment.bytes": GIB }, false, 1],
+      [{ "segment.bytes": GIB }, true, 4],
+    ] as const
+  ) {
+    const sim = simHost(1);
+    sim.disk.capacityBytes = 20 * RESERVE_BYTES;
+    await sim.run(async () => {
+      const { dirs, log } = await createTestLog(
+        sim.host,
+        testTopicConfig({ "cleanup.policy": "compact", ...settings }),
+      );
+      if (isTight) log.freeSpace!.noteFull();
+      const model = new CompactionModel(sim.host);
+      for (const key of "abcd") {
+        model.append(log, [{ key, value: "v".repeat(50 * KIB) }]);
+      }
+      equal(log.segments.all().length, segmentCount);
+      await dirs.close();
     });
   }
 });

@@ -9,6 +9,7 @@
 
 import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
 import { KIB, MIB } from "../../platform/base/units.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { DelayedRemovals } from "./delayed_removals.ts";
@@ -85,7 +86,7 @@ export class FreeSpace {
   #waitingBytes = 0;
   #cautiousLooks = 0;
   #rejectedMs = -Infinity;
-  #compactedSegmentBytes: number | null = null;
+  #compactedSegmentBytes = Infinity;
   /** Appended bytes after which to check again. */
   #lookAfterBytes = LOOK_MIN_BYTES;
 
@@ -107,10 +108,14 @@ export class FreeSpace {
     return this.#replicaBytes < Math.max(EXHAUSTED_BYTES, this.#waitingBytes);
   }
 
-  /** The size up to which segments of compacted logs grow, so that the reserve is enough to rewrite each. */
-  get compactedSegmentBytes(): number {
-    return this.#compactedSegmentBytes ??=
-      this.#measure()?.compactedSegmentBytes ?? Infinity;
+  /**
+   * The size up to which segments of a compacted log grow, so that the reserve is enough to
+   * rewrite each. A size that the operator has set wins, unless the disk is nearly full.
+   */
+  compactedSegmentBytes({ isSegmentSizeSet }: TopicConfig): number {
+    return isSegmentSizeSet && !this.mayFillUp
+      ? Infinity
+      : this.#compactedSegmentBytes;
   }
 
   /** Whether a follower may append this much. */

@@ -100,7 +100,9 @@ export class SegmentWriter {
     if (active.sizeBytes > config["segment.bytes"] - sizeBytes) return true;
     if (!active.fits(batches[batches.length - 1].lastOffset)) return true;
     if (active.sizeBytes === 0) return false;
-    const compactedBytes = this.#environment.freeSpace?.compactedSegmentBytes;
+    const compactedBytes = this.#environment.freeSpace?.compactedSegmentBytes(
+      config,
+    );
     if (
       active.sizeBytes + sizeBytes > (compactedBytes ?? Infinity) &&
       config["cleanup.policy"].includes("compact")

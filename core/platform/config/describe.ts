@@ -86,7 +86,11 @@ export function describeTopicConfig(
     const behind = row.synonyms?.[0];
     const synonyms = behind === undefined ? [] : brokerSynonyms(behind, layers);
     const text = overrides.get(name) ?? synonyms[0]?.value;
-    const value = exactText(row, config[name as keyof typeof config], text);
+    const value = exactText(
+      row,
+      config[name as keyof typeof topicConfig.rows],
+      text,
+    );
     if (overrides.has(name)) {
       const source = ConfigSource.DYNAMIC_TOPIC_CONFIG;
       synonyms.unshift({ name, value, source });

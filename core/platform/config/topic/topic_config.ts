@@ -346,7 +346,7 @@ export const topicConfig = configTable({
     dynamic: "cluster-wide",
     synonyms: ["log.segment.bytes"],
     doc:
-      "Size of a segment file. In a compacted topic, segments may be smaller, so that the space that `log.dirs.min.free.bytes` reserves is enough to compact them.",
+      "Size of a segment file. A compacted topic has smaller segments by default and on a nearly full disk, so that the space that `log.dirs.min.free.bytes` reserves is enough to compact them.",
   },
   "segment.index.bytes": {
     type: "int",
@@ -388,4 +388,7 @@ export const topicConfig = configTable({
 });
 
 /** A topic's configuration by Kafka's own setting names. */
-export type TopicConfig = Values<typeof topicConfig>;
+export type TopicConfig = Values<typeof topicConfig> & {
+  /** Whether the topic sets `segment.bytes`, or the broker has changed its default. */
+  readonly isSegmentSizeSet?: boolean;
+};

@@ -56,6 +56,8 @@ function inForce(broker: BrokerConfig, overrides: Overrides): TopicConfig {
     ...config,
     "message.timestamp.before.max.ms": limitMs("before"),
     "message.timestamp.after.max.ms": limitMs("after"),
+    isSegmentSizeSet: overrides.has("segment.bytes") ||
+      config["segment.bytes"] !== topicConfig.rows["segment.bytes"].default,
   };
 }
 
