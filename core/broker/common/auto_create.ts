@@ -68,10 +68,9 @@ export class AutoCreation {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (this.#isPaused(name)) return ErrorCode.LEADER_NOT_AVAILABLE;
-    if (
-      !this.#isKraftStyle &&
-      cluster.image.brokers.size < config["default.replication.factor"]
-    ) {
+    const lacksBrokers =
+      cluster.image.brokers.size < config["default.replication.factor"];
+    if (lacksBrokers && !this.#isKraftStyle) {
       return ErrorCode.INVALID_REPLICATION_FACTOR;
     }
     const names = [...cluster.image.topics.keys(), ...this.#creating];
@@ -82,12 +81,15 @@ export class AutoCreation {
       this.#creating.add(name);
       this.#create(name, actor).finally(() => this.#creating.delete(name));
     }
-    // kq's clients retry both errors. An unknown topic has another exit code, and hides the reason.
-    if (isOwnClient) {
-      return this.#rejection?.errorName === "INVALID_REPLICATION_FACTOR"
-        ? ErrorCode.INVALID_REPLICATION_FACTOR
-        : ErrorCode.LEADER_NOT_AVAILABLE;
+    // Only the controller knows whether offline brokers are enough, so a retry gets its reason.
+    if (
+      lacksBrokers &&
+      this.#rejection?.errorName === "INVALID_REPLICATION_FACTOR"
+    ) {
+      return ErrorCode.INVALID_REPLICATION_FACTOR;
     }
+    // For kq's commands, an unknown topic has another exit code.
+    if (isOwnClient) return ErrorCode.LEADER_NOT_AVAILABLE;
     const isRetried = apiVersion < STRICT_VERSIONS.min ||
       apiVersion > STRICT_VERSIONS.max;
     return this.#isKraftStyle && isRetried

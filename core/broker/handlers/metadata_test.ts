@@ -5,6 +5,8 @@ import {
   type TestClient,
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
+import { withThreeNodes } from "../../testing/fixtures/three_nodes.ts";
+import { sleep } from "../../platform/host/host.ts";
 import type { RequestContext } from "../api/context.ts";
 import { Authorizer } from "../auth/authorizer.ts";
 import { metadata } from "./metadata.ts";
@@ -174,6 +176,23 @@ Deno.test("Metadata obeys auto.create.topics.enable and the replication factor",
     ]]);
   }, { "default.replication.factor": 3 });
 });
+
+Deno.test("a KRaft-style cluster with too few brokers names the replication factor on a retry", () =>
+  withThreeNodes(async ({ world }) => {
+    const client = await world.connect(1);
+    for (
+      const code of [
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+        ErrorCode.INVALID_REPLICATION_FACTOR,
+      ]
+    ) {
+      const response = await client.call(METADATA, 9, {
+        topics: [{ name: "t" }],
+      });
+      deepStrictEqual(codes(response), [["t", code]]);
+      await sleep(world.host.clock, 1000);
+    }
+  }, () => ({ "default.replication.factor": 4 })));
 
 Deno.test("Metadata returns the authorized operations on request", async () => {
   await withBroker(async (broker, client) => {
