@@ -6,7 +6,10 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import {
+  isTableForPerson,
+  printRows,
+} from "../../core/tools/cli/formats/rows.ts";
 import { bootstrapProblems } from "../../core/tools/connection/bootstrap_clusters.ts";
 import { activeControllerId } from "../../core/tools/health/quorum_health.ts";
 import { nodeRestarts } from "../../core/tools/health/restart_safety.ts";
@@ -62,8 +65,7 @@ export default command({
       },
     );
     context.out.isPartial = health.isPartial;
-    const isForPerson = context.out.isTerminal &&
-      (flags.output === "table" || flags.output === "wide");
+    const isForPerson = isTableForPerson(context.out, flags.output);
     const restarts = nodeRestarts(health).toSorted((a, b) =>
       Number(a.ids.includes(controllerId)) -
       Number(b.ids.includes(controllerId))

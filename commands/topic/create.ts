@@ -5,7 +5,10 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import {
+  isTableForPerson,
+  printRows,
+} from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { CreatedTopic, NewTopic } from "../../core/client/admin/types.ts";
@@ -118,8 +121,7 @@ export default command({
       },
     );
     // Scripts get -1 for a count that is unknown.
-    const isForPerson = context.out.isTerminal &&
-      (flags.output === "table" || flags.output === "wide");
+    const isForPerson = isTableForPerson(context.out, flags.output);
     const shown = (count: number): number | null =>
       isForPerson && count < 0 ? null : count;
     const rows = items.filter(({ error }) =>

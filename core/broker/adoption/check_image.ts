@@ -26,6 +26,7 @@ import {
 import type { KraftConfig, KraftImage } from "../../log/metadata_log/image.ts";
 import { ConfigResource } from "../../log/metadata_log/records.ts";
 import { SCRAM_MECHANISMS } from "../../platform/security/sasl/scram_credential.ts";
+import { hasSecret } from "../../platform/security/stored_passwords.ts";
 import { aclOf, adoptionOperations, ENTITY_FIELDS } from "./adopted_znodes.ts";
 
 /** The largest znode that fits a request, with the default `jute.maxbuffer`. */
@@ -156,7 +157,7 @@ function checkSetting(
     }
     case ConfigResource.BROKER: {
       const owner = name === "" ? "all brokers" : `broker ${name}`;
-      if (isPassword(key) && !config["password.encoder.secret"]?.reveal()) {
+      if (isPassword(key) && !hasSecret(config)) {
         reject(
           `${owner} has the dynamic password ${key}, which kq adopts only encrypted`,
           "set password.encoder.secret, to the same value on every node",

@@ -23,6 +23,7 @@ import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Host } from "../../platform/host/host.ts";
 import {
   type EncoderConfig,
+  hasSecret,
   isUnencrypted,
   openPassword,
   sealPassword,
@@ -80,10 +81,6 @@ export function withSealedPasswords(
     key,
     isPassword(key) && kept.get(key) !== text ? stored(text) : text,
   ]));
-}
-
-function hasSecret(config: EncoderConfig): boolean {
-  return Boolean(config["password.encoder.secret"]?.reveal());
 }
 
 /**

@@ -39,6 +39,10 @@ const UNENCRYPTED = "unencrypted:";
 
 const crypto = () => process.getBuiltinModule("node:crypto");
 
+export function hasSecret(config: EncoderConfig): boolean {
+  return Boolean(config["password.encoder.secret"]?.reveal());
+}
+
 /** @throws {ConfigError} If there is no secret, or no key of such a length. */
 export function sealPassword(
   password: string,

@@ -78,6 +78,11 @@ export async function printRows(
   }
 }
 
+/** Whether the output is a table on a terminal, whose cells no script parses. */
+export function isTableForPerson(out: Output, format: OutputFormat): boolean {
+  return out.isTerminal && (format === "table" || format === "wide");
+}
+
 /** Prints one item: a document in the JSON formats, otherwise one field per line. */
 export async function printDocument(
   out: Output,
