@@ -24,10 +24,9 @@ type PartitionResponse = InferInput<
   typeof fetchResponse
 >["responses"][number]["partitions"][number];
 
-/** The first versions that support magic 1, magic 2, and zstd. */
+/** The first versions that support magic 1 and magic 2. */
 const MAGIC_1_SINCE = 2;
 export const MAGIC_2_SINCE = 4;
-const ZSTD_SINCE = 10;
 
 /** The first version in which the first batch may exceed the size limits; a partial batch is useless then. */
 export const WHOLE_BATCH_SINCE = 3;
@@ -223,15 +222,16 @@ function divergence(
 
 /** @throws {KafkaError} If the topic's message format cannot be served to the fetcher. */
 function checkFormat({ config }: PartitionLog, apiVersion: number): void {
-  if (apiVersion < ZSTD_SINCE && config["compression.type"] === "zstd") {
+  if (apiVersion >= MAGIC_2_SINCE) return;
+  if (config["compression.type"] === "zstd") {
     throw new KafkaError(
       "UNSUPPORTED_COMPRESSION_TYPE",
-      "The topic's batches are compressed with zstd, which requires Fetch " +
-        `version ${ZSTD_SINCE} or later`,
+      "The topic's batches are compressed with zstd, and cannot be converted " +
+        `for Fetch below version ${MAGIC_2_SINCE}`,
     );
   }
   if (
-    apiVersion < MAGIC_2_SINCE && !config["message.downconversion.enable"]
+    !config["message.downconversion.enable"]
   ) {
     throw new KafkaError(
       "UNSUPPORTED_VERSION",

@@ -576,7 +576,9 @@ Deno.test("Fetch rejects old clients if the records cannot be down-converted", a
       config: { "message.downconversion.enable": "false" },
     });
     const cases: [topic: string, version: number, code: number][] = [
-      ["z", 9, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE],
+      ["z", 3, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE],
+      ["z", 4, ErrorCode.NONE],
+      ["z", 9, ErrorCode.NONE],
       ["z", 10, ErrorCode.NONE],
       ["new", 3, ErrorCode.UNSUPPORTED_VERSION],
       ["new", 4, ErrorCode.NONE],
