@@ -46,6 +46,10 @@ Deno.test("a listener uses unsecured tokens only if it asks for them and for no 
     [false, [`${A}sasl.jaas.config=${MODULE};`], `KafkaServer { ${LOGIN} };`],
     [true, [], `KafkaServer { ${LOGIN} };`],
     [true, [JAAS_A]],
+    [true, [JAAS_A.replace(";", " debug=false;")]],
+    [false, [`${A}sasl.jaas.config=${MODULE} debug=true;`]],
+    [false, [JAAS_A.replace(";", ' debug=false clientId="broker";')]],
+    [false, [JAAS_A.replace(";", " debug=false;"), `${JWKS}=`]],
     [false, [JAAS_A.replace(";", ' oauth.jwks.endpoint.uri="https://a/k";')]],
     [false, [JAAS_A.replace(";", ' clientId="broker";')]],
     [true, [

@@ -51,9 +51,11 @@ export function usesUnsecuredTokens(
   const options =
     jaasOptions({ listener, mechanism: MECHANISM, texts, sections }) ??
       new Map();
+  // Any JAAS login module may have `debug`, which asks for neither kind of token.
+  const names = [...options.keys()].filter((name) => name !== "debug");
   // Other options, such as Strimzi's oauth.jwks.endpoint.uri, belong to signed tokens.
-  return options.size > 0 &&
-    [...options.keys()].every((name) =>
+  return names.length > 0 &&
+    names.every((name) =>
       name.startsWith(LOGIN_PREFIX) || name.startsWith(VALIDATOR_PREFIX)
     );
 }
