@@ -20,6 +20,10 @@ import {
   alterClientQuotasResponse,
 } from "../../platform/wire/kafka/messages/alter_client_quotas.ts";
 import {
+  consumerGroupDescribeRequest,
+  consumerGroupDescribeResponse,
+} from "../../platform/wire/kafka/messages/consumer_group_describe.ts";
+import {
   deleteGroupsRequest,
   deleteGroupsResponse,
 } from "../../platform/wire/kafka/messages/delete_groups.ts";
@@ -212,6 +216,15 @@ Deno.test("a share group and a consumer group cannot have the same id", () =>
     );
     equal(joined.errorCode, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     equal(await commit(world, "plain"), ErrorCode.NONE);
+    const { groups } = await world.client.call(
+      [consumerGroupDescribeRequest, consumerGroupDescribeResponse],
+      0,
+      { groupIds: ["g", "plain"], includeAuthorizedOperations: false },
+    );
+    deepEqual(groups.map(({ errorMessage }) => errorMessage), [
+      "Group g is not a consumer group.",
+      'Group "plain" is not a KIP-848 consumer group.',
+    ]);
     equal(
       (await new TestShareMember(world.client, "plain", "m", "").heartbeat([
         "jobs",

@@ -229,6 +229,8 @@ function knownGroup(state: ShardState, groupId: string): ConsumerGroup {
     "GROUP_ID_NOT_FOUND",
     group === undefined
       ? `Group ${groupId} not found.`
-      : `Group "${groupId}" is not a KIP-848 consumer group.`,
+      : group instanceof ClassicGroup
+      ? `Group "${groupId}" is not a KIP-848 consumer group.`
+      : `Group ${groupId} is not a consumer group.`,
   );
 }
