@@ -230,9 +230,7 @@ function checkFormat({ config }: PartitionLog, apiVersion: number): void {
         `for Fetch below version ${MAGIC_2_SINCE}`,
     );
   }
-  if (
-    !config["message.downconversion.enable"]
-  ) {
+  if (!config["message.downconversion.enable"]) {
     throw new KafkaError(
       "UNSUPPORTED_VERSION",
       `Conversion for Fetch below version ${MAGIC_2_SINCE} is off (message.downconversion.enable)`,
