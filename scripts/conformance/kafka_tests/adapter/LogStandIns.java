@@ -12,6 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.*;
 import org.apache.kafka.common.message.ListOffsetsRequestData.*;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.mockito.invocation.InvocationOnMock;
 import scala.Option;
@@ -41,9 +42,20 @@ final class LogStandIns {
     }));
   }
 
+  /** A move between log directories ends with two renames, between which the replica has no folder of its own name. */
+  private static Optional<File> folder(Node node, TopicPartition id) {
+    var parents = Stream.of(node.settings.getProperty("log.dirs", node.settings.getProperty("log.dir")).split(",")).map(File::new).toList();
+    for (int tries = 0;; tries++) {
+      boolean isMoving = parents.stream().map(File::list).filter(Objects::nonNull).flatMap(Stream::of)
+          .anyMatch(name -> name.startsWith(id + ".") && name.endsWith("-future"));
+      var found = parents.stream().map(parent -> new File(parent, id.toString()).getAbsoluteFile()).filter(File::exists).findFirst();
+      if (found.isPresent() || !isMoving || tries == 500) return found;
+      Utils.sleep(10);
+    }
+  }
+
   private static Optional<UnifiedLog> log(Node node, TopicPartition id) {
-    return Stream.of(node.settings.getProperty("log.dirs", node.settings.getProperty("log.dir")).split(","))
-        .map(parent -> new File(parent, id.toString()).getAbsoluteFile()).filter(File::exists).findFirst()
+    return folder(node, id)
         .map(directory -> standIn(UnifiedLog.class, (method, call) -> switch (method) {
           case "dir" -> directory;
           case "logStartOffset" -> offset(node, id, ListOffsetsRequest.EARLIEST_TIMESTAMP);
