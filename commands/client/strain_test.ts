@@ -4,6 +4,10 @@ import { deepStrictEqual, equal, match, ok } from "node:assert/strict";
 import { MIB } from "../../core/platform/base/units.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { encodeRequestFrame } from "../../core/platform/wire/kafka/frames.ts";
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from "../../core/platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 import { fetchRequest } from "../../core/platform/wire/kafka/messages/fetch.ts";
 import {
   joinGroupRequest,
@@ -208,6 +212,58 @@ test(
       "rebalances 60",
     ]);
     equal(strainLines(world).length, 3);
+  },
+);
+
+test(
+  "a KIP-848 storm is reported, but not a large group's start or a static member's restarts",
+  1,
+  {
+    "offsets.topic.replication.factor": 1,
+    "group.consumer.session.timeout.ms": 600_000,
+    "group.consumer.max.session.timeout.ms": 600_000,
+  },
+  async (world) => {
+    await world.createTopic("t", [1]);
+    await kq(world, "offset seek g t 0 --execute");
+    const client = await world.broker(1).connect();
+    const send = async (
+      memberId: string,
+      memberEpoch: number,
+      instanceId: string | null = null,
+    ) => {
+      const { errorCode } = await client.call(
+        [consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse],
+        1,
+        {
+          groupId: "g",
+          memberId,
+          memberEpoch,
+          instanceId,
+          rebalanceTimeoutMs: 600_000,
+          subscribedTopicNames: ["t"],
+          topicPartitions: [],
+        },
+      );
+      equal(errorCode, 0);
+    };
+    const restartOften = async (instanceId: string | null) => {
+      for (let i = 0; i < 60; i++) {
+        await sleep(world.zk.host.clock, 2000);
+        await send(`${instanceId}-${i}`, 0, instanceId);
+        await send(
+          `${instanceId}-${i}`,
+          instanceId === null ? -1 : -2,
+          instanceId,
+        );
+      }
+    };
+    for (let i = 0; i < 60; i++) await send(`steady-${i}`, 0);
+    await restartOften("static");
+    deepStrictEqual(await top(world), []);
+    await restartOften(null);
+    // With one for the group's start, and one for the static member's first join.
+    deepStrictEqual(await top(world), ["rebalances 62"]);
   },
 );
 

@@ -1,5 +1,6 @@
 // Attributes new groups and rebalances to the clients whose requests cause them.
 
+import { ConsumerGroup } from "../../coordinators/groups/consumer/consumer_group.ts";
 import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import type { RequestContext, ServedApi } from "../api/context.ts";
 import type { ClientName } from "../common/top_clients.ts";
@@ -20,7 +21,9 @@ interface GroupRequest {
 }
 
 const SETTLED = ["Stable", "CompletingRebalance"];
-const REBALANCING = ["PreparingRebalance", "Assigning", "Reconciling"];
+/** A KIP-848 group's changes within this time count once, so that the start of a large group is not reported. */
+const ONE_REBALANCE_MS = 1000;
+const rebalancedMs = new WeakMap<ConsumerGroup, number>();
 
 /** Runs a handler, which changes its group before its first wait. */
 export function watchingGroup(
@@ -29,7 +32,7 @@ export function watchingGroup(
   context: RequestContext,
   client: ClientName,
 ): unknown {
-  const { groups, monitoring } = context.broker;
+  const { groups, host, monitoring } = context.broker;
   const { groupId, memberEpoch, generationIdOrMemberEpoch } =
     request as GroupRequest;
   // Most are the commits and heartbeats of current members.
@@ -37,14 +40,35 @@ export function watchingGroup(
     return api.handle(request, context);
   }
   const shard = groups.findShard(groups.partitionOf(groupId));
-  const stateName = () => shard?.state.groups.get(groupId)?.stateName;
-  const before = stateName();
+  const find = () => shard?.state.groups.get(groupId);
+  const group = find();
+  const stateBefore = group?.stateName ?? "";
+  const epochBefore = group instanceof ConsumerGroup ? group.groupEpoch : 0;
   const response = api.handle(request, context);
-  const after = stateName();
-  if (after === before || after === undefined) return response;
-  if (before === undefined) monitoring.parts.strain.count("groups", client);
-  else if (SETTLED.includes(before) && REBALANCING.includes(after)) {
-    monitoring.parts.strain.count("rebalances", client);
+  const { strain } = monitoring.parts;
+  if (group === undefined) {
+    if (find() !== undefined) strain.count("groups", client);
+  } else if (group instanceof ConsumerGroup) {
+    // Its state does not tell: it stays Reconciling in a storm, and is so while a static member restarts.
+    const affectsOthers = stateBefore !== "Empty" && group.members.size > 0;
+    if (
+      group.groupEpoch > epochBefore && affectsOthers &&
+      isNewRebalance(group, host.clock.monotonicMs())
+    ) {
+      strain.count("rebalances", client);
+    }
+  } else if (
+    SETTLED.includes(stateBefore) && group.stateName === "PreparingRebalance"
+  ) {
+    strain.count("rebalances", client);
   }
   return response;
+}
+
+function isNewRebalance(group: ConsumerGroup, nowMs: number): boolean {
+  if (nowMs - (rebalancedMs.get(group) ?? -Infinity) < ONE_REBALANCE_MS) {
+    return false;
+  }
+  rebalancedMs.set(group, nowMs);
+  return true;
 }
