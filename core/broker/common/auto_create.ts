@@ -27,6 +27,8 @@ interface AutoCreator extends TopicMaker {
  * such as KafkaJS, retry only LEADER_NOT_AVAILABLE, so they get that in every kind of cluster.
  */
 const STRICT_VERSIONS = { min: 4, max: 8 };
+/** Longer than a client's backoff. After it, more brokers may have registered. */
+const REJECTION_VALID_MS = 5000;
 
 /** Creates missing topics for one broker. */
 export class AutoCreation {
@@ -37,6 +39,8 @@ export class AutoCreation {
   readonly #pausedUntilMs = new Map<string, number>();
   /** The reason for which creations currently fail. It is logged once, although clients retry. */
   #rejection: KafkaError | null = null;
+  /** When the controller last rejected the replication factor. */
+  #factorRejectedMs = -Infinity;
 
   constructor(broker: AutoCreator) {
     this.#broker = broker;
@@ -62,7 +66,7 @@ export class AutoCreation {
     if (topicNameProblem(name) !== null) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
-    const { config, cluster, logDirs } = this.#broker;
+    const { config, cluster, host, logDirs } = this.#broker;
     const isOn = config["auto.create.topics.enable"];
     if (!mayCreate || !isOn || isInternalTopic(name)) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -84,7 +88,7 @@ export class AutoCreation {
     // Only the controller knows whether offline brokers are enough, so a retry gets its reason.
     if (
       lacksBrokers &&
-      this.#rejection?.errorName === "INVALID_REPLICATION_FACTOR"
+      host.clock.monotonicMs() - this.#factorRejectedMs < REJECTION_VALID_MS
     ) {
       return ErrorCode.INVALID_REPLICATION_FACTOR;
     }
@@ -122,7 +126,7 @@ export class AutoCreation {
   }
 
   async #create(name: string, actor: AuditActor): Promise<void> {
-    const { config, logger } = this.#broker;
+    const { config, host, logger } = this.#broker;
     try {
       await createImplicitly(this.#broker, {
         name,
@@ -131,6 +135,12 @@ export class AutoCreation {
       }, actor);
       this.#rejection = null;
     } catch (error) {
+      if (
+        error instanceof KafkaError &&
+        error.errorName === "INVALID_REPLICATION_FACTOR"
+      ) {
+        this.#factorRejectedMs = host.clock.monotonicMs();
+      }
       if (!(error instanceof KafkaError)) {
         logger(
           `Cannot create the topic "${name}" on demand: ${stackOf(error)}`,

@@ -192,6 +192,12 @@ Deno.test("a KRaft-style cluster with too few brokers names the replication fact
       deepStrictEqual(codes(response), [["t", code]]);
       await sleep(world.host.clock, 1000);
     }
+    await sleep(world.host.clock, 10_000);
+    const later = await client.call(METADATA, 9, { topics: [{ name: "u" }] });
+    deepStrictEqual(codes(later), [[
+      "u",
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    ]]);
   }, () => ({ "default.replication.factor": 4 })));
 
 Deno.test("Metadata returns the authorized operations on request", async () => {
