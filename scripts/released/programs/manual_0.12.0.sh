@@ -9,7 +9,7 @@ kq apply shop.yaml --prune --yes
 kq topic list -o name
 kq doctor --only clients # varies
 kq client list --top -o json # varies
-kq broker drain 1 --log-dir "$PWD/disk2" # varies
+kq broker drain 1 --log-dir disk2 # varies
 kq consume orders --until-end
 
 ## maintenance
