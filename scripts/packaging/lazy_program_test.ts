@@ -14,11 +14,11 @@ const SOURCES = {
     d: () => import("./d.js"), e: () => import("./e.js"), f: () => import("./f.js"),
   };`,
   "common.js": `export const common = ["in most commands"];`,
-  "counter.js":
+  "counter.ts":
     `export let count = 0; export function add() { return ++count; }`,
-  "a.js": `import { add } from "./counter.js"; export default () => add();`,
+  "a.js": `import { add } from "./counter.ts"; export default () => add();`,
   "b.js":
-    `import { count } from "./counter.js"; export default () => ({ count }).count;`,
+    `import { count } from "./counter.ts"; export default () => ({ count }).count;`,
   "c.js":
     'import { common } from "./common.js"; export default () => `rare\n  /** é */\n  ${common}`;',
   "d.js":
@@ -63,6 +63,7 @@ for (const isOneFile of [false, true]) {
       );
       if (modules === null) return;
       ok(program.includes("in most commands") && !program.includes("rare"));
+      ok(modules.includes("const add = function"));
       strictEqual(await output("remove", "a"), "1");
       for (
         const text of [modules.slice(0, -1), modules.replace("kq:", "kq;")]

@@ -121,12 +121,28 @@ function append(
   const isWrapper = ({ start }: AnyNode): boolean =>
     bundle.startsWith(`__esm({\n  "`, start - `__esm({\n  `.length);
   visit(statement, module.needs);
+  if (
+    statement.type === "FunctionDeclaration" && hasConstantFunctions(module)
+  ) {
+    // Next to an `eval`, V8 assumes that every name but a `const` may change, and checks it at each call.
+    const { start, end, id } = statement;
+    edits.push(
+      [start, start, `const ${id!.name} = `],
+      [id!.start, id!.end, ""],
+      [end, end, ";"],
+    );
+  }
   edits.sort(([a], [b]) => a - b).push([statement.end, statement.end, "\n"]);
   let at = statement.start;
   for (const [start, end, replacement] of edits) {
     module.pieces.push(compact(bundle.slice(at, start)), replacement);
     at = end;
   }
+}
+
+/** TypeScript never assigns to a function, and a deferrable module calls none before its declaration. */
+function hasConstantFunctions({ path, isDeferrable }: Module): boolean {
+  return isDeferrable && path.endsWith(".ts");
 }
 
 /** Removes indentation and documentation comments from code that has no template text. */
