@@ -148,6 +148,8 @@ Deno.test("a reassignment that cannot fit warns, and its status names the disk",
     const { disk, host } = world.machine(3);
     disk.capacityBytes = 1e9;
     disk.capacityBytes -= host.disk.space("/data").freeBytes - 4_100_000;
+    // The broker checks its free space once a second.
+    await sleep(world.host.clock, 1000);
     match(
       (await kq("reassign execute - --dry-run", plan)).stderr,
       /does not fit on broker 3: it adds 4 MB/,
