@@ -21,7 +21,7 @@ interface GroupRequest {
 }
 
 const SETTLED = ["Stable", "CompletingRebalance"];
-/** A KIP-848 group's changes within this time count once, so that the start of a large group is not reported. */
+/** A KIP-848 group's changes within this time count once, so that members that start together are not reported. */
 const ONE_REBALANCE_MS = 1000;
 const rebalancedMs = new WeakMap<ConsumerGroup, number>();
 
@@ -49,7 +49,7 @@ export function watchingGroup(
   if (group === undefined) {
     if (find() !== undefined) strain.count("groups", client);
   } else if (group instanceof ConsumerGroup) {
-    // Its state does not tell: it stays Reconciling in a storm, and is so while a static member restarts.
+    // Compares epochs, because the state is Reconciling both during a storm and while a static member restarts.
     const affectsOthers = stateBefore !== "Empty" && group.members.size > 0;
     if (
       group.groupEpoch > epochBefore && affectsOthers &&
