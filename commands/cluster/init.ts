@@ -7,7 +7,7 @@ import {
 import { formatAddress } from "../../core/platform/config/broker/kraft_settings.ts";
 import { ObjectStoreError } from "../../core/platform/objects/object_store.ts";
 import { openObjectStore } from "../../core/platform/objects/open_store.ts";
-import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { readFileOrPipe } from "../../core/tools/cli/read_text.ts";
 import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -197,7 +197,7 @@ export default command({
         hasRegistry: flags.registry,
         tieredUrl,
         tieredCredentials: credentialsFile
-          ? readNamedFile(context, credentialsFile)
+          ? await readFileOrPipe(context, credentialsFile)
           : undefined,
       });
     }

@@ -26,6 +26,7 @@ import {
 } from "../../core/tools/cli/formats/line_reader.ts";
 import {
   CHUNK_BYTES,
+  pipeChunks,
   stdinChunks,
 } from "../../core/tools/records/input_chunks.ts";
 
@@ -165,6 +166,19 @@ async function* opened(
     if (path === "-") {
       const records = open(stdinChunks(context));
       yield await Promise.resolve({ records, path: null, shareRead });
+      continue;
+    }
+    const pipe = context.process.openPipe?.(path);
+    if (pipe) {
+      try {
+        yield {
+          records: open(pipeChunks(context, pipe.read)),
+          path,
+          shareRead: () => NaN,
+        };
+      } finally {
+        pipe.close();
+      }
       continue;
     }
     let file: File;

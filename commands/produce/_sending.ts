@@ -108,7 +108,12 @@ export class Sending {
         file = null;
       }
     } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
+      if (!(error instanceof UsageError)) {
+        await this.#options.committing?.abort();
+        throw error;
+      }
+      // The interrupt may have truncated the line.
+      if (this.#context.interrupted.aborted) return;
       // The line that cannot be read; those before it are sent.
       this.#fail(file, error);
       this.#stoppedAt = "the error";

@@ -94,6 +94,8 @@ export function isFileNotFound(
 /** An open file. What `sync` has not confirmed, a crash may drop or tear. */
 export interface File {
   readonly path: string;
+  /** A pipe has no size, and can be read only once, in order. */
+  readonly isPipe?: boolean;
   /** Current size in bytes. */
   size(): number;
   /**
@@ -408,6 +410,13 @@ export interface ChildProcess {
  */
 export type Caller = "person" | "script" | "background";
 
+/** A pipe that is read without blocking the event loop. */
+export interface Pipe {
+  /** As `Process.readStdin`. */
+  read(target: Uint8Array): Promise<number | null>;
+  close(): void;
+}
+
 /** What a command has besides the host: its standard streams, environment and signals. */
 export interface Process {
   readonly id: number;
@@ -420,8 +429,14 @@ export interface Process {
   readonly stderrIsTerminal: boolean;
   /** A script, if it is absent. */
   readonly caller?: Caller;
-  /** @returns Bytes read, `null` at the end. */
+  /**
+   * Before it reports the end, the listeners of all signals received so far have run.
+   *
+   * @returns Bytes read, `null` at the end.
+   */
   readStdin(target: Uint8Array): Promise<number | null>;
+  /** Opens a path such as the shell's `<(…)`; `null` if it is not a pipe. */
+  openPipe?(path: string): Pipe | null;
   /** @throws {HostError} `closed` if the reader has gone (a broken pipe). */
   writeStdout(bytes: Uint8Array): Promise<void>;
   /** False if the reader of standard output is known to have gone. */

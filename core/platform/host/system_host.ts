@@ -13,6 +13,11 @@ let pollInterval = 61;
 /** What one call of `crypto.getRandomValues` may fill. */
 const RANDOM_MAX_BYTES = 65536;
 
+/** What a shell passes for `<(…)`, and standard input. */
+const DESCRIPTOR_PATH = /^\/(dev\/stdin|(dev|proc\/self)\/fd\/\d+)$/;
+/** A pipe is empty after the first read, but each client reads its key stores again. */
+const pipeContents = new Map<string, Uint8Array>();
+
 const clock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
@@ -88,7 +93,10 @@ export const systemHost: Omit<ClientHost, "net"> = {
   },
   readFile(path: string): Uint8Array {
     try {
-      return process.getBuiltinModule("node:fs").readFileSync(path);
+      const bytes = process.getBuiltinModule("node:fs").readFileSync(path);
+      if (!DESCRIPTOR_PATH.test(path)) return bytes;
+      if (bytes.length > 0) pipeContents.set(path, bytes);
+      return pipeContents.get(path) ?? bytes;
     } catch (error) {
       const { message } = error as Error;
       const text = message.replace(/^[A-Z]+: |, \w+ '.*'$/g, "");

@@ -2,11 +2,12 @@
 
 import { concatBytes } from "../../platform/base/bytes.ts";
 import { decodeText, EncodingError } from "../../platform/base/decode_text.ts";
-import { HostError } from "../../platform/host/host.ts";
+import { HostError, type Pipe } from "../../platform/host/host.ts";
 import type { CommandContext } from "./command.ts";
 import { readWholeFile, WHOLE_FILE_BYTES_MAX } from "./read_whole_file.ts";
-import { UsageError } from "./usage_error.ts";
+import { ExitError, UsageError } from "./usage_error.ts";
 import type { Provisions } from "../../platform/config/providers.ts";
+import { ExitCode } from "./exit_code.ts";
 
 /** The name of an input source in messages. */
 export function sourceName(path: string): string {
@@ -24,7 +25,7 @@ export async function readText(
 ): Promise<string> {
   const bytes = path === "-"
     ? await readStandardInput(context)
-    : readNamedFile(context, path);
+    : await readFileOrPipe(context, path);
   return textOf(bytes, sourceName(path));
 }
 
@@ -59,20 +60,52 @@ export function readNamedFile(
   }
 }
 
-async function readStandardInput(
+/**
+ * As `readNamedFile`, for content that the command then applies.
+ *
+ * @throws {ExitError} If the command was interrupted, so that a pipe may have ended early.
+ */
+export async function readFileOrPipe(
+  context: CommandContext,
+  path: string,
+): Promise<Uint8Array> {
+  const pipe = context.process.openPipe?.(path);
+  if (!pipe) return readNamedFile(context, path);
+  try {
+    return await readToEnd(context, pipe.read, path);
+  } finally {
+    pipe.close();
+  }
+}
+
+/** All of standard input. Throws as `readFileOrPipe` does. */
+export function readStandardInput(
   context: CommandContext,
 ): Promise<Uint8Array> {
+  return readToEnd(
+    context,
+    (target) => context.process.readStdin(target),
+    sourceName("-"),
+  );
+}
+
+async function readToEnd(
+  { interrupted }: CommandContext,
+  read: Pipe["read"],
+  name: string,
+): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
+  const chunk = new Uint8Array(65_536);
   let sizeBytes = 0;
   for (;;) {
-    const chunk = new Uint8Array(65_536);
-    const size = await context.process.readStdin(chunk);
+    const size = await read(chunk);
+    if (interrupted.aborted) throw new ExitError(ExitCode.INTERRUPTED);
     if (size === null) return concatBytes(chunks);
-    chunks.push(chunk.subarray(0, size));
+    chunks.push(chunk.slice(0, size));
     sizeBytes += size;
     if (sizeBytes > WHOLE_FILE_BYTES_MAX) {
       throw new UsageError(
-        `standard input: expected at most ${WHOLE_FILE_BYTES_MAX} bytes`,
+        `${name}: expected at most ${WHOLE_FILE_BYTES_MAX} bytes`,
       );
     }
   }

@@ -8,12 +8,17 @@ export const WHOLE_FILE_BYTES_MAX = 256 * 1024 * 1024;
 
 const CHUNK_BYTES = 64 * 1024;
 
+/** A pipe can be read only once, but a command may need its client file for several clients. */
+const pipeContents = new Map<string, Uint8Array>();
+
 /**
  * Reads until end of file, because a pipe does not report its size.
  *
  * @throws {HostError} Naming the path.
  */
 export function readWholeFile(host: Host, path: string): Uint8Array {
+  const known = pipeContents.get(path);
+  if (known !== undefined) return known;
   const file = host.disk.open(path, "read");
   const chunks: Uint8Array[] = [];
   let position = 0;
@@ -21,7 +26,7 @@ export function readWholeFile(host: Host, path: string): Uint8Array {
     for (;;) {
       const chunk = new Uint8Array(CHUNK_BYTES);
       const count = file.readAt(chunk, position);
-      if (count === 0) return concatBytes(chunks);
+      if (count === 0) break;
       chunks.push(chunk.subarray(0, count));
       position += count;
       if (position > WHOLE_FILE_BYTES_MAX) {
@@ -31,6 +36,9 @@ export function readWholeFile(host: Host, path: string): Uint8Array {
         );
       }
     }
+    const bytes = concatBytes(chunks);
+    if (file.isPipe) pipeContents.set(path, bytes);
+    return bytes;
   } finally {
     file.close();
   }

@@ -4,7 +4,7 @@
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
-import { readNamedFile } from "../cli/read_text.ts";
+import { readFileOrPipe } from "../cli/read_text.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { AssertionFailure } from "../../processing/sql/cluster/assertions.ts";
@@ -109,7 +109,7 @@ export class ScriptSession {
             throw new SqlError(`${statement.path} runs itself`, statement.at);
           }
           const inner = decodeUtf8(
-            readNamedFile(this.#context, statement.path),
+            await readFileOrPipe(this.#context, statement.path),
           );
           await this.#forEach(inner, variables, visit, depth + 1);
         }

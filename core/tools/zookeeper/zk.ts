@@ -1,6 +1,6 @@
 // Shared code of the commands that access ZooKeeper: opens a session and prints znodes.
 
-import { concatBytes, encodeBase64 } from "../../platform/base/bytes.ts";
+import { encodeBase64 } from "../../platform/base/bytes.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
@@ -15,6 +15,7 @@ import {
 } from "../../client/zookeeper/zookeeper_client.ts";
 import type { ZnodeStat } from "../../platform/coordination/znode_client.ts";
 import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./zk_tls.ts";
+import { readStandardInput } from "../cli/read_text.ts";
 
 /** Where ZooKeeper's own client looks for Java's options. */
 const CLIENT_VARIABLES = ["KAFKA_OPTS", "JVMFLAGS", "CLIENT_JVMFLAGS"];
@@ -200,12 +201,5 @@ export async function dataOf(
   text: string | undefined,
 ): Promise<Uint8Array> {
   if (text !== undefined) return new TextEncoder().encode(text);
-  const chunks: Uint8Array[] = [];
-  for (;;) {
-    const chunk = new Uint8Array(64 * 1024);
-    const count = await context.process.readStdin(chunk);
-    if (count === null) break;
-    chunks.push(chunk.subarray(0, count));
-  }
-  return concatBytes(chunks);
+  return await readStandardInput(context);
 }

@@ -61,6 +61,10 @@ class DenoFile implements File {
     this.#file = file;
   }
 
+  get isPipe(): boolean {
+    return this.#file.statSync().isFifo === true;
+  }
+
   size(): number {
     this.#mustBeOpen();
     try {

@@ -8,11 +8,12 @@ import {
   type Caller,
   type ChildProcess,
   HostError,
+  type Pipe,
   type Process,
   type SignalName,
 } from "../host.ts";
 import { watchStalls } from "./stalls.ts";
-import { addSignalListener } from "./signals.ts";
+import { addSignalListener, deliverPendingSignals } from "./signals.ts";
 
 const STDOUT_FD = 1;
 
@@ -37,6 +38,8 @@ class DenoProcess implements Process {
     : Deno.execPath();
   /** True while a write to standard output is pending. */
   #isWriting = false;
+  /** Whether standard input was a terminal at the first read. */
+  #hadTerminal: boolean | undefined;
 
   env(name: string): string | undefined {
     return Deno.env.get(name);
@@ -66,12 +69,38 @@ class DenoProcess implements Process {
     return findCaller();
   }
 
-  async readStdin(target: Uint8Array): Promise<number | null> {
-    try {
-      return await readFromStdin(target);
-    } catch (error) {
-      throw hostError("read standard input", error);
+  readStdin(target: Uint8Array): Promise<number | null> {
+    return readInput("standard input", async () => {
+      this.#hadTerminal ??= this.stdinIsTerminal;
+      const count = await readFromStdin(target);
+      // A closed terminal looks like Ctrl-D, and its shell passes the hangup on only later.
+      if (count === null && this.#hadTerminal && !this.stdinIsTerminal) {
+        throw new Error("the terminal was closed");
+      }
+      return count;
+    });
+  }
+
+  openPipe(path: string): Pipe | null {
+    // Standard input may be a socket, which cannot be opened by its path.
+    if (path === "/dev/stdin") {
+      return { read: (target) => this.readStdin(target), close: () => {} };
     }
+    try {
+      if (!Deno.statSync(path).isFifo) return null;
+    } catch {
+      return null; // Opening it as a file reports the reason.
+    }
+    // Opening waits for the writer.
+    let opening: Promise<Deno.FsFile> | undefined;
+    return {
+      read: (target) =>
+        readInput(
+          `"${path}"`,
+          async () => (await (opening ??= Deno.open(path))).read(target),
+        ),
+      close: () => void opening?.then((file) => file.close(), () => {}),
+    };
   }
 
   async writeStdout(bytes: Uint8Array): Promise<void> {
@@ -203,6 +232,23 @@ async function writeSomeToStdout(bytes: Uint8Array): Promise<number> {
     const count = writeNonBlocking(STDOUT_FD, bytes);
     if (count !== 0) return count ?? await Deno.stdout.write(bytes);
     await backOff(attempt);
+  }
+}
+
+/**
+ * A signal to a pipeline also ends the writer, and the end of the input can overtake the signal.
+ * The end is held back, so that no command takes an interrupted input for a complete one.
+ */
+async function readInput(
+  name: string,
+  read: () => Promise<number | null>,
+): Promise<number | null> {
+  try {
+    const count = await read();
+    if (count === null) await deliverPendingSignals();
+    return count;
+  } catch (error) {
+    throw hostError(`read ${name}`, error);
   }
 }
 

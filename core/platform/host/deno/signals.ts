@@ -6,6 +6,10 @@
 import { ignoreSignal, isSignalIgnored } from "../linux/posix.ts";
 
 const SIGHUP = 1;
+/** Is ignored by default, and has a higher number than the signals that stop a command. */
+const MARKER = "SIGURG";
+/** The parent may have started this process with the marker blocked. */
+const MARKER_WAIT_MAX_MS = 2000;
 
 /** The runtime's function, which `shareSignals` replaces. */
 const listen = Deno.addSignalListener;
@@ -31,6 +35,26 @@ export function addSignalListener(name: Deno.Signal, run: () => void): void {
     ignoresHangups = true;
     Deno.removeSignalListener(name, run);
   });
+}
+
+/**
+ * Resolves once the listeners have run for every SIGHUP, SIGINT and SIGTERM received so far.
+ *
+ * A thread of the runtime passes signals on, so on a busy machine they can arrive long after
+ * other events. This sends a harmless signal along the same path, and waits for it. That thread
+ * scans pending signals by number, and a scan in progress may already have passed the lower
+ * ones: so it takes two rounds.
+ */
+export async function deliverPendingSignals(): Promise<void> {
+  for (let round = 0; round < 2; round++) {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, MARKER_WAIT_MAX_MS);
+    listen(MARKER, resolve);
+    Deno.kill(Deno.pid, MARKER);
+    await promise;
+    clearTimeout(timer);
+    Deno.removeSignalListener(MARKER, resolve);
+  }
 }
 
 /** Runs `step` once, when an application starts to listen for the signal. */
