@@ -52,11 +52,18 @@ export default command({
         { field: "rack", wide: true },
         { field: "state" },
         { field: "version" },
-        { field: "leaderCount" },
-        { field: "replicaCount" },
-        { field: "busyShare" },
-        { field: "bytesInPerSecond" },
-        { field: "bytesOutPerSecond" },
+        { field: "leaderCount", heading: "LEADERS" },
+        { field: "replicaCount", heading: "REPLICAS" },
+        {
+          field: "busyShare",
+          heading: "BUSY",
+          terminalText: ({ busyShare }) =>
+            busyShare === null
+              ? "-"
+              : `${Math.round(Number(busyShare) * 100)}%`,
+        },
+        { field: "bytesInPerSecond", heading: "IN/S" },
+        { field: "bytesOutPerSecond", heading: "OUT/S" },
         { field: "produceP99Ms", wide: true },
         { field: "residentBytes", wide: true },
         { field: "directories", wide: true },

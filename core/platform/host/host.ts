@@ -426,6 +426,8 @@ export interface Process {
   readonly workingDirectory: string;
   readonly stdinIsTerminal: boolean;
   readonly stdoutIsTerminal: boolean;
+  /** The width of the terminal at standard output, if there is one and its size is known. */
+  readonly stdoutColumns?: number;
   readonly stderrIsTerminal: boolean;
   /** A script, if it is absent. */
   readonly caller?: Caller;

@@ -26,6 +26,7 @@ export class FakeProcess implements Process {
   readonly workingDirectory: string;
   readonly stdinIsTerminal: boolean;
   readonly stdoutIsTerminal: boolean;
+  stdoutColumns?: number;
   stderrIsTerminal = false;
   caller: Caller = "script";
   readonly #env: { readonly [name: string]: string };

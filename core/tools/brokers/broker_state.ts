@@ -118,8 +118,10 @@ function fillingUp({ path, fullInSeconds }: DirectoryRow): string[] {
   const restMs = (fullInSeconds ?? Infinity) * 1000;
   if (restMs >= DAY_MS) return [];
   return [
-    `${path} will be full within ${Math.floor(restMs / HOUR_MS) + 1} h at ` +
-    "this rate (kq topic list --sort size)",
+    `the disk of ${path} will be full within ${
+      Math.floor(restMs / HOUR_MS) + 1
+    } h at ` +
+    "this rate, which includes other programs' files (kq log dirs shows the broker's share)",
   ];
 }
 

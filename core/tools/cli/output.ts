@@ -62,6 +62,11 @@ export class Output {
     return this.#process.stdoutIsTerminal;
   }
 
+  /** The width of the terminal; infinite for a pipe or a file. */
+  get width(): number {
+    return this.#process.stdoutColumns ?? Infinity;
+  }
+
   /** True at a terminal that shows colors, unless `NO_COLOR` is set. */
   get hasColor(): boolean {
     return this.isTerminal && !this.#process.env("NO_COLOR") &&

@@ -14,6 +14,7 @@ import { Output } from "./output.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
 import { allFlags, connectionFlags, type FlagRow } from "./args/flags.ts";
 import { DRY_RUN } from "./dry_run.ts";
+import { startHint } from "./start_hint.ts";
 import { eraseStatusLine } from "./status_line.ts";
 
 export interface World {
@@ -112,9 +113,9 @@ async function showTable(
     const out = new Output(process, null, "continue");
     await out.text(
       group !== ""
-        ? tableHelp(table, group)
+        ? tableHelp(table, group, out.width)
         : word === "help"
-        ? tableHelp(table, null)
+        ? tableHelp(table, null, out.width)
         : overviewHelp(table),
     );
     await out.flush();
@@ -147,10 +148,8 @@ async function showTable(
   const words = group === ""
     ? [...new Set(names.flatMap((name) => [name, name.split(" ")[0]]))]
     : names;
-  const { harmlessHint, RECIPES } = await import("./args/hints.ts");
-  const hint = RECIPES.has(typed)
-    ? `: ${RECIPES.get(typed)}`
-    : harmlessHint(typed, words);
+  const { commandHint } = await import("./args/hints.ts");
+  const hint = commandHint(typed, words);
   printError(
     process,
     `kq: unknown command ${JSON.stringify(typed)}${hint} ` +
@@ -185,7 +184,7 @@ async function runCommand(
   }, "dry-run" in command.flags ? "continue" : "stop");
   if (asksForHelp(argv)) {
     const { commandHelp } = await import("./args/help.ts");
-    await out.text(commandHelp(entry, command, table));
+    await out.text(commandHelp(entry, command, table, out.width));
     await out.flush();
     return ExitCode.DONE;
   }
@@ -314,7 +313,11 @@ function report(
     printError(process, `${name}: ${String(error)}`);
     return code;
   }
-  const help = error instanceof UsageError ? ` (${name} --help)` : "";
+  const help = error instanceof UsageError
+    ? ` (${name} --help)`
+    : "addresses" in error && Array.isArray(error.addresses)
+    ? startHint(error.addresses, error)
+    : "";
   if (error.message !== "") {
     const prefix = error instanceof ConfigError && error.position !== null
       ? ""

@@ -3,6 +3,8 @@
 
 import type { WaitContext } from "../cli/command.ts";
 import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
+import { startHint } from "../cli/start_hint.ts";
+import { formatAddress } from "../../platform/rpc/client.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { Obstacle } from "../../client/stall_reason.ts";
@@ -93,7 +95,11 @@ export async function sayingWaits<T>(
       clock.monotonicMs() - wait.sinceMs < WORD_AFTER_MS.cluster;
     if (isShort || wait.sinceMs === saidOfMs || found.length > 0) return;
     saidOfMs = wait.sinceMs;
-    context.note(`waiting: ${wait.text}`);
+    const addresses = cluster.settings.bootstrap.map(formatAddress);
+    const hint = cluster.metadata.nodes.size === 0
+      ? startHint(addresses, cluster.lastFailure)
+      : "";
+    context.note(`waiting: ${wait.text}${hint}`);
   };
   let cancel = clock.after(LOOK_MS, look);
   try {

@@ -1,5 +1,6 @@
 // The process-level inputs that brokers and coordinators need for monitoring.
 
+import { AUDIT_LOGGER } from "../../platform/base/audit.ts";
 import { type Logger, WARN } from "../../platform/base/logger.ts";
 import { buildInfo } from "../cli/build_info.ts";
 import type { CommandContext } from "../cli/command.ts";
@@ -34,7 +35,7 @@ export function withLog(
   server: Pick<PrinterOptions, "logger" | "identity">,
 ): ServerContext {
   const { host, process } = context;
-  const note = logPrinter({
+  const print = logPrinter({
     ...server,
     clock: host.clock,
     isJson: format === "json",
@@ -42,6 +43,15 @@ export function withLog(
     isTerminal: process.stderrIsTerminal,
     print: context.note,
   });
+  let owesHint = process.stderrIsTerminal && format !== "json";
+  const note: Logger = (line, facts) => {
+    print(line, facts);
+    if (!owesHint || facts?.audit === undefined) return;
+    owesHint = false;
+    print(
+      `Each change gets such an audit line; the setting log.level=info,${AUDIT_LOGGER}=warn hides them`,
+    );
+  };
   return { ...context, note };
 }
 

@@ -61,6 +61,16 @@ class DenoProcess implements Process {
     return Deno.stdout.isTerminal();
   }
 
+  get stdoutColumns(): number | undefined {
+    if (!this.stdoutIsTerminal) return undefined;
+    try {
+      return Deno.consoleSize().columns || undefined;
+    } catch {
+      // The terminal has been closed.
+      return undefined;
+    }
+  }
+
   get stderrIsTerminal(): boolean {
     return Deno.stderr.isTerminal();
   }

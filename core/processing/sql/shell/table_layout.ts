@@ -69,7 +69,8 @@ function isPlainWithin(text: string, width: number): boolean {
   return text.length <= width && PLAIN.test(text);
 }
 
-function wrapped(text: string, width: number): string[] {
+/** Breaks a text at the width, also inside a word. */
+export function wrapped(text: string, width: number): string[] {
   const lines = [""];
   let used = 0;
   for (const sign of text) {

@@ -1,32 +1,47 @@
 // Generates the help of kq and of each command from their rows.
 
 import type { AnyCommand, CommandEntry, CommandTable } from "../command.ts";
-import { allFlags, type FlagRow } from "./flags.ts";
+import {
+  allFlags,
+  connectionFlags,
+  type FlagRow,
+  type FlagRows,
+  generalFlags,
+} from "./flags.ts";
 import { plainPermissions } from "../permissions.ts";
-import { wrapParagraphs } from "./paragraphs.ts";
+import { wrapLines, wrapParagraphs } from "./paragraphs.ts";
 
-/** The help of one command. */
+const SHARED_FLAGS: FlagRows = { ...connectionFlags, ...generalFlags };
+/** On a narrower terminal, descriptions keep this width. */
+const DESCRIPTION_WIDTH_MIN = 30;
+
+/** The help of one command: the examples first, and the flags that most commands have last. */
 export function commandHelp(
   { name, summary }: CommandEntry,
   command: AnyCommand,
-  table: CommandTable = [],
+  table: CommandTable,
+  lineWidth: number,
 ): string {
   const { usage, details, args, flags } = helpParts(name, command);
   const sections = [summary, `Usage:\n  ${usage}`];
-  if (details !== "") sections.push(details);
-  if (args.length > 0) sections.push(`Arguments:\n${twoColumns(args)}`);
-  sections.push(`Flags:\n${twoColumns(flags)}`);
   const title = command.examples.length === 1 ? "Example" : "Examples";
   sections.push(
     `${title}:\n${command.examples.map((line) => `  ${line}`).join("\n")}`,
   );
+  if (details !== "") sections.push(details);
+  const isShared = Object.entries(allFlags(command.flags)).map(([flag, row]) =>
+    SHARED_FLAGS[flag] === row
+  );
   const verbs = table.filter((entry) => entry.name.startsWith(`${name} `));
-  if (verbs.length > 0) {
-    sections.push(
-      `Commands:\n${
-        twoColumns(verbs.map(({ name, summary }) => [name, summary]))
-      }`,
-    );
+  const lists = {
+    "Arguments": args,
+    "Commands": verbs.map(({ name, summary }) => [name, summary] as const),
+    "Flags": flags.filter((_, index) => !isShared[index]),
+    "Global flags": flags.filter((_, index) => isShared[index]),
+  };
+  for (const [heading, rows] of Object.entries(lists)) {
+    if (rows.length === 0) continue;
+    sections.push(`${heading}:\n${twoColumns(rows, lineWidth)}`);
   }
   return `${sections.join("\n\n")}\n`;
 }
@@ -61,7 +76,11 @@ function detailsOf({ details, noUndo, permissions }: AnyCommand): string {
 }
 
 /** The help of all commands, or of those that begin with a word. */
-export function tableHelp(table: CommandTable, group: string | null): string {
+export function tableHelp(
+  table: CommandTable,
+  group: string | null,
+  lineWidth: number,
+): string {
   const entries = group === null
     ? table
     : table.filter(({ name }) => name.startsWith(`${group} `));
@@ -70,7 +89,7 @@ export function tableHelp(table: CommandTable, group: string | null): string {
   return [
     "kq: Apache Kafka as one executable",
     `Usage:\n  kq ${usage} [arguments] [flags]`,
-    `Commands:\n${twoColumns(rows)}`,
+    `Commands:\n${twoColumns(rows, lineWidth)}`,
     `\`kq ${usage} --help\` shows a command's flags and an example.\n`,
   ].join("\n\n");
 }
@@ -101,13 +120,21 @@ function flagText(row: FlagRow): string {
   return notes.length === 0 ? row.doc : `${row.doc} (${notes.join("; ")})`;
 }
 
+/** Names and their descriptions, which wrap at `lineWidth`. */
 export function twoColumns(
   rows: readonly (readonly [string, string])[],
+  lineWidth = Infinity,
 ): string {
-  const width = Math.min(32, Math.max(...rows.map(([left]) => left.length)));
+  const width = Math.min(
+    lineWidth < 100 ? 26 : 32,
+    Math.max(0, ...rows.map(([left]) => left.length)),
+  );
+  const indent = " ".repeat(width + 4);
+  const textWidth = Math.max(DESCRIPTION_WIDTH_MIN, lineWidth - indent.length);
   return rows.map(([left, right]) =>
-    left.length > width
-      ? `  ${left}\n  ${" ".repeat(width)}  ${right}`
-      : `  ${left.padEnd(width)}  ${right}`
+    (left.length > width
+      ? `  ${left}\n${indent}`
+      : `  ${left.padEnd(width)}  `) +
+    wrapLines(right, textWidth).join(`\n${indent}`)
   ).join("\n");
 }

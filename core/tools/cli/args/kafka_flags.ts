@@ -1,4 +1,4 @@
-// Maps the flags of Apache Kafka's tools, rpk and kcl to their kq names, for users who are
+// Maps the flags of Apache Kafka's tools, kcat, rpk and kcl to their kq names, for users who are
 // used to them.
 //
 // Source: the --help of the tools of Apache Kafka 3.9.
@@ -41,11 +41,47 @@ const entity = (words: string): readonly Meaning[] => [
 const quotas: readonly Meaning[] = [
   { where: "TYPE", instead: "kq quota set limits clients" },
 ];
+const topicPatterns: readonly Meaning[] = [{
+  where: "TYPE",
+  instead: "kq topic alter and kq topic describe take patterns with -r",
+}];
 const decoded: readonly Meaning[] = [
   { instead: "-r prints text as text, and other bytes as base64" },
 ];
 
+const argument = (name: string): readonly Meaning[] => [
+  {
+    where: name,
+    instead: `pass the ${name.toLowerCase()} as an argument, without a flag`,
+  },
+];
+const consuming = (instead: string): readonly Meaning[] => [
+  { where: "from-offset", instead },
+];
+
+/** Long flags have no dashes here, and short flags keep theirs. */
 const FLAGS: { readonly [flag: string]: readonly Meaning[] } = {
+  "-C": consuming("omit it, the command's name implies it"),
+  "-G": consuming("use --group"),
+  "-J": [{ where: "output", instead: "use -o ndjson" }],
+  "-K": format,
+  "-P": [{ ...byCommand[0], where: "key-separator" }],
+  "-c": consuming("-n 10 stops after ten records"),
+  "-f": argument("FILE"),
+  "-g": argument("GROUP"),
+  "-t": argument("TOPIC"),
+  "file": argument("FILE"),
+  "filename": argument("FILE"),
+  "follow": consuming("omit it, the command waits for new records by default"),
+  "parse-key": format,
+  "print-headers": format,
+  "print-key": format,
+  "print-keys": format,
+  "print-offset": format,
+  "print-partition": format,
+  "print-timestamp": format,
+  "-r": topicPatterns,
+  "regex": topicPatterns,
   "add-config-file": [{ instead: "pass its lines as arguments" }],
   "admin.config": [{ where: "command-config", same: "command-config" }],
   "alter": byCommand,

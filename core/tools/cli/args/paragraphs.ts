@@ -6,16 +6,21 @@ const WIDTH = 80;
 export function wrapParagraphs(text: string): string {
   const indent = /^\n( *)/.exec(text)?.[1] ?? "";
   return text.replaceAll(`\n${indent}`, "\n").trim().split("\n\n")
-    .map((paragraph) => paragraph.startsWith(" ") ? paragraph : wrap(paragraph))
+    .map((paragraph) =>
+      paragraph.startsWith(" ")
+        ? paragraph
+        : wrapLines(paragraph, WIDTH).join("\n")
+    )
     .join("\n\n");
 }
 
-function wrap(paragraph: string): string {
+/** Breaks a text between its words. */
+export function wrapLines(paragraph: string, width: number): string[] {
   const [first, ...words] = paragraph.split(/\s+/);
   const lines = [first];
   for (const word of words) {
-    if (lines.at(-1)!.length + 1 + word.length > WIDTH) lines.push(word);
+    if (lines.at(-1)!.length + 1 + word.length > width) lines.push(word);
     else lines[lines.length - 1] += ` ${word}`;
   }
-  return lines.join("\n");
+  return lines;
 }

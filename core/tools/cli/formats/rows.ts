@@ -8,7 +8,14 @@ import { jsonText } from "./json_text.ts";
 import type { OutputFormat } from "../args/flags.ts";
 import type { Output } from "../output.ts";
 import { withUnit } from "../expressions/setting_units.ts";
+import { widthOf } from "../../../processing/sql/shell/table_layout.ts";
 import { colored } from "./color.ts";
+import {
+  COLUMN_GAP,
+  fitTable,
+  type FittedColumn,
+  wrapCell,
+} from "./fit_table.ts";
 import { toneOfCell, withFieldUnit, withoutUnit } from "./terminal_cells.ts";
 
 /** A value of a row. */
@@ -74,6 +81,7 @@ export async function printRows(
         out,
         columns.filter((column) => format === "wide" || !column.wide),
         rows,
+        format === "wide" ? Infinity : out.width,
       );
   }
 }
@@ -113,7 +121,10 @@ export async function printDocument(
         const text = colored(
           out,
           toneOfCell(document, field),
-          shownText(out, document, { field }),
+          wrapCell(
+            shownText(out, document, { field }),
+            format === "wide" ? Infinity : out.width - width - 2,
+          ).join("\n".padEnd(width + 3)),
         );
         await out.line(`${names[index].padEnd(width)}  ${text}`);
       }
@@ -161,25 +172,36 @@ async function printTable(
   out: Output,
   columns: readonly Column[],
   rows: readonly Row[],
+  widthMax: number,
 ): Promise<void> {
   if (rows.length === 0) return;
   const cells = rows.map((row) =>
     columns.map((column) => shownText(out, row, column))
   );
   const headings = columns.map((column) => headingOf(out, column));
-  const lines = [headings, ...cells];
-  const widths = columns.map((_, index) =>
-    lines.reduce((width, line) => Math.max(width, [...line[index]].length), 0)
-  );
-  for (const [lineIndex, line] of lines.entries()) {
-    const padded = line.map((cell, index) => {
-      const tone = lineIndex > 0 && out.isTerminal
-        ? toneOfCell(rows[lineIndex - 1], columns[index].field)
-        : null;
-      return colored(out, tone, cell) +
-        " ".repeat(widths[index] - [...cell].length);
-    });
-    await out.line(padded.join("  ").trimEnd());
+  const linesOf = (part: FittedColumn[], texts: string[], row?: Row) => {
+    const wrapped = part.map(({ index, width }) =>
+      wrapCell(texts[index], width)
+    );
+    const length = Math.max(...wrapped.map((lines) => lines.length));
+    return Array.from(
+      { length },
+      (_, line) =>
+        part.map(({ index, width }, at) => {
+          const text = wrapped[at][line] ?? "";
+          const tone = row && text && out.isTerminal
+            ? toneOfCell(row, columns[index].field)
+            : null;
+          return colored(out, tone, text) + " ".repeat(width - widthOf(text));
+        }).join(COLUMN_GAP).trimEnd(),
+    ).join("\n");
+  };
+  for (const [number, part] of fitTable(headings, cells, widthMax).entries()) {
+    if (number > 0) await out.line("");
+    await out.line(linesOf(part, headings));
+    for (const [index, row] of rows.entries()) {
+      await out.line(linesOf(part, cells[index], row));
+    }
   }
 }
 

@@ -124,3 +124,44 @@ Deno.test("a terminal gets units and colors, and a pipe gets neither", async () 
       "Stable  518728.87    3900000     1700000000000  2500\n",
   );
 });
+
+Deno.test("a table fits its terminal, and keeps every value whole", async () => {
+  const rows = [0, 1].map((partition) => ({
+    topic: "orders",
+    partition,
+    committedOffset: 5,
+    member: "billing-1-7f3a9c",
+    note: partition === 0 ? "the leader of this partition is offline" : null,
+  }));
+  const table = async (format: OutputFormat, width: number) => {
+    const process = new FakeProcess({ stdoutIsTerminal: true });
+    process.stdoutColumns = width;
+    const out = new Output(process);
+    const columns = Object.keys(rows[0]).map((field) => ({ field }));
+    await printRows(out, format, { columns, nameField: "topic", rows });
+    await out.flush();
+    return process.stdout;
+  };
+  equal(
+    await table("table", 80),
+    `TOPIC   PARTITION  COMMITTED  MEMBER            NOTE
+                   OFFSET
+orders  0          5          billing-1-7f3a9c  the leader of this partition is
+                                                offline
+orders  1          5          billing-1-7f3a9c  -
+`,
+  );
+  equal(
+    await table("table", 60),
+    `TOPIC   PARTITION  COMMITTED OFFSET  MEMBER
+orders  0          5                 billing-1-7f3a9c
+orders  1          5                 billing-1-7f3a9c
+
+TOPIC   PARTITION  NOTE
+orders  0          the leader of this partition is offline
+orders  1          -
+`,
+  );
+  equal(await table("wide", 60), await table("table", 200));
+  equal((await table("table", 5)).split("billing-1-7f3a9c").length, 3);
+});
