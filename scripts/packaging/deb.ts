@@ -109,6 +109,7 @@ Maintainer: ${MAINTAINER}
 Installed-Size: ${sizeKib}
 Depends: libc6 (>= 2.27), libgcc-s1, passwd
 Recommends: libzstd1 (>= 1.5)
+Suggests: libgssapi-krb5-2
 Section: net
 Priority: optional
 Description: ${SUMMARY}

@@ -32,6 +32,9 @@ export const BASE: readonly string[] = [
   ...["libc6", "libgcc-s1", "libzstd1", "tini"],
   // For health checks and start commands.
   ...["bash", "libtinfo6", "busybox", "netcat-openbsd", "libbsd0", "libmd0"],
+  // For Kerberos.
+  ...["libgssapi-krb5-2", "libkrb5-3", "libk5crypto3", "libkrb5support0"],
+  ...["libcom-err2", "libkeyutils1"],
 ];
 /** Each tag with the user that it runs as. */
 const TAGS = [[VERSION, USER], [`${VERSION}-root`, 0]] as const;
@@ -162,6 +165,8 @@ async function putBase(root: string, debs: string): Promise<void> {
   put(`${root}/etc/nsswitch.conf`, "hosts: files dns\n");
   for (const name of ["dev", "proc", "tmp"]) Deno.mkdirSync(`${root}/${name}`);
   await Deno.chmod(`${root}/tmp`, 0o1777);
+  // Kerberos keeps its replay cache there, and /tmp stays writable with a read-only root.
+  await Deno.symlink("../tmp", `${root}/var/tmp`);
 }
 
 function putLayout(folder: string, tars: Uint8Array[], date: Date): void {
