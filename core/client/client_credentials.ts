@@ -1,11 +1,19 @@
 // A client's SASL credentials, from its configuration: a JAAS config as in Java
-// clients, or a user name and password under librdkafka's setting names.
+// clients, or a user name and password, or a keytab, under librdkafka's setting names.
 
 import type { AdminConfig } from "../platform/config/client/client_config.ts";
 import { ConfigError } from "../platform/config/config_error.ts";
 import { didYouMean } from "../platform/config/did_you_mean.ts";
 import { parseJaasLine } from "../platform/security/sasl/jaas.ts";
-import { requireModule } from "../platform/security/sasl/jaas_logins.ts";
+import {
+  jaasCredentials,
+  kerberosLogin,
+  serviceNameOf,
+} from "../platform/security/kerberos/login.ts";
+import {
+  KERBEROS_MODULE,
+  requireModule,
+} from "../platform/security/sasl/jaas_logins.ts";
 import {
   bearerLogin,
   CLIENT_MECHANISMS,
@@ -33,6 +41,9 @@ export type LoginConfig =
     AdminConfig,
     | "https.ca.location"
     | "sasl.jaas.config"
+    | "sasl.kerberos.keytab"
+    | "sasl.kerberos.principal"
+    | "sasl.kerberos.service.name"
     | "sasl.mechanism"
     | "sasl.mechanisms"
     | "sasl.oauthbearer.client.credentials.client.id"
@@ -56,12 +67,11 @@ export function clientLogin(config: LoginConfig): OwnLogin {
     const known = [...CLIENT_MECHANISMS, MSK_MECHANISM];
     throw new ConfigError(
       `sasl.mechanism: expected one of ${known.join(", ")}, got ` +
-        (mechanism === "GSSAPI"
-          ? "GSSAPI (Kerberos), which is also the default"
-          : JSON.stringify(given) + didYouMean(given, known)),
+        JSON.stringify(given) + didYouMean(given, known),
       { key: "sasl.mechanism" },
     );
   }
+  if (mechanism === "GSSAPI") return gssapiLogin(config);
   const user = config["sasl.username"];
   const password = config["sasl.password"];
   if (user !== null && password !== null) {
@@ -94,6 +104,34 @@ export function clientLogin(config: LoginConfig): OwnLogin {
   return isUnsecured
     ? unsecuredLogin(options, key)
     : tokenLogin(config, options);
+}
+
+/** Without a keytab or a JAAS config, it uses the ticket from kinit, as librdkafka does. */
+function gssapiLogin(config: LoginConfig): OwnLogin {
+  const key = "sasl.jaas.config";
+  const keytab = config["sasl.kerberos.keytab"] || null;
+  const line = keytab === null ? config[key] : null;
+  const entry = line && parseJaasLine(line.reveal(), key);
+  if (config["sasl.username"] || entry && entry.module !== KERBEROS_MODULE) {
+    const others = [...CLIENT_MECHANISMS, MSK_MECHANISM].filter((each) =>
+      each !== "GSSAPI"
+    );
+    throw new ConfigError(
+      `sasl.mechanism: expected one of ${
+        others.join(", ")
+      }, got GSSAPI (Kerberos), which is also the default, ` +
+        `and does not use ${
+          config["sasl.username"] ? "sasl.username" : entry!.module
+        }`,
+      { key: "sasl.mechanism" },
+    );
+  }
+  const credentials = entry ? jaasCredentials(entry.options, key) : {
+    keytab,
+    principal: keytab && config["sasl.kerberos.principal"] || null,
+    ticketCache: keytab === null ? "" : null,
+  };
+  return kerberosLogin(credentials, serviceNameOf(config, entry?.options));
 }
 
 /** @param options The options of the JAAS line. Java's settings override them, and they override librdkafka's. */

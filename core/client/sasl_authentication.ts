@@ -12,7 +12,10 @@ import type {
   LoginChannel,
 } from "../platform/rpc/connection_login.ts";
 import { exchange } from "../platform/rpc/exchange.ts";
-import { SaslError } from "../platform/security/sasl/mechanism.ts";
+import {
+  type SaslClient,
+  SaslError,
+} from "../platform/security/sasl/mechanism.ts";
 import type { OwnLogin } from "../platform/security/sasl/own_login.ts";
 import { ErrorCode, KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
@@ -50,26 +53,38 @@ export function saslLogin(
 ): ConnectionLogin {
   return async (channel) => {
     const isBare = await shakeHands(channel, login);
-    const client = await login.begin(host, channel.address);
-    let lastsMs = 0;
-    let token: Uint8Array | null = client.first();
-    while (token !== null) {
-      let response: Uint8Array;
-      if (isBare) response = await sendBare(channel, login, token);
-      else {
-        const reply = await authenticate(channel, login, token);
-        response = reply.authBytes;
-        lastsMs = reply.sessionLifetimeMs;
-      }
-      try {
-        token = client.next(response);
-      } catch (error) {
-        if (!(error instanceof SaslError)) throw error;
-        throw authenticationError(channel, login, error.message);
-      }
+    let client: SaslClient | undefined;
+    try {
+      client = await login.begin(host, channel.address);
+      return await exchangeTokens(channel, client, isBare);
+    } catch (error) {
+      if (!(error instanceof SaslError)) throw error;
+      throw authenticationError(channel, login, error.message);
+    } finally {
+      client?.close?.();
     }
-    return lastsMs;
   };
+}
+
+/** Returns the session's lifetime. */
+async function exchangeTokens(
+  channel: LoginChannel,
+  client: SaslClient,
+  isBare: boolean,
+): Promise<number> {
+  let lastsMs = 0;
+  let token: Uint8Array | null = client.first();
+  while (token !== null) {
+    let response: Uint8Array;
+    if (isBare) response = await sendBare(channel, client, token);
+    else {
+      const reply = await authenticate(channel, client, token);
+      response = reply.authBytes;
+      lastsMs = reply.sessionLifetimeMs;
+    }
+    token = client.next(response);
+  }
+  return lastsMs;
 }
 
 /** Negotiates the mechanism; true if tokens are sent without a header. */
@@ -107,33 +122,33 @@ async function shakeHands(
 
 async function authenticate(
   channel: LoginChannel,
-  login: OwnLogin,
+  client: SaslClient,
   authBytes: Uint8Array,
 ) {
   const version = channel.versionOf(AUTHENTICATE.request);
   const response = await channel.send(AUTHENTICATE, version, { authBytes });
   if (response.errorCode === ErrorCode.NONE) return response;
   const { errorMessage } = response;
-  throw authenticationError(
-    channel,
-    login,
-    errorMessage ?? `error ${response.errorCode}`,
-  );
+  throw rejection(client, errorMessage ?? `error ${response.errorCode}`);
 }
 
 async function sendBare(
   channel: LoginChannel,
-  login: OwnLogin,
+  client: SaslClient,
   token: Uint8Array,
 ): Promise<Uint8Array> {
   try {
-    return await channel.sendBare(token);
+    return await channel.sendBare(token, !client.isComplete);
   } catch (error) {
     const isRejection = error instanceof KafkaError &&
       error.errorName === "NETWORK_EXCEPTION";
     if (!isRejection) throw error;
-    throw authenticationError(channel, login, "it has closed the connection");
+    throw rejection(client, "it has closed the connection");
   }
+}
+
+function rejection(client: SaslClient, reason: string): Error {
+  return client.onRejected?.(reason) ?? new SaslError(reason);
 }
 
 function authenticationError(

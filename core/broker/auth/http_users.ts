@@ -156,6 +156,8 @@ export class HttpUsers {
     for (
       const way of ways.filter((way) => takesTokens(way) === (user === null))
     ) {
+      // It stays among the ways, so that a broker with only Kerberos users is not open to all.
+      if (way.mechanism === "GSSAPI") continue;
       const client = user === null
         ? new BearerClient(secret)
         : await passwordLogin({

@@ -15,7 +15,11 @@ import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { type LinkSecurity, UNSECURED } from "../../platform/rpc/client.ts";
 import type { ConnectionLogin } from "../../platform/rpc/connection_login.ts";
-import type { JaasSections } from "../../platform/security/sasl/jaas_logins.ts";
+import {
+  jaasKey,
+  jaasOptions,
+  type JaasSections,
+} from "../../platform/security/sasl/jaas_logins.ts";
 import { nodeLogin } from "../../platform/security/sasl/node_login.ts";
 import { CLIENT_MECHANISMS } from "../../platform/security/sasl/own_login.ts";
 import { checksHosts } from "../../platform/security/tls/client_tls.ts";
@@ -61,13 +65,11 @@ function loginAtOthers(
   // A standalone broker has no other broker to authenticate to.
   if (isSingleNode(config) && !texts.has(key)) return null;
   const mechanism = configOfListener(config, texts, listener)[key];
-  if (!CLIENT_MECHANISMS.includes(mechanism)) {
-    throw new ConfigError(
-      `${key}: expected one of ${CLIENT_MECHANISMS.join(", ")}, as brokers ` +
-        `reach each other over ${listener}, got ${mechanism}`,
-      { key },
-    );
-  }
+  checkMechanism(
+    options,
+    { key, listener, mechanism },
+    `as brokers reach each other over ${listener}`,
+  );
   return saslLogin(host, nodeLogin(options, listener, mechanism));
 }
 
@@ -83,14 +85,34 @@ export function controllerLogin(
   if (!securityProtocol.startsWith("SASL_")) return null;
   const key = "sasl.mechanism.controller.protocol";
   const mechanism = node.config[key];
-  if (!CLIENT_MECHANISMS.includes(mechanism)) {
-    throw new ConfigError(
-      `${key}: expected one of ${CLIENT_MECHANISMS.join(", ")}, because the ` +
-        `controller listener ${listenerName} uses SASL, got ${mechanism}`,
-      { key },
-    );
-  }
+  checkMechanism(
+    node,
+    { key, listener: listenerName, mechanism },
+    `because the controller listener ${listenerName} uses SASL`,
+  );
   return saslLogin(node.host, nodeLogin(node, listenerName, mechanism));
+}
+
+/** GSSAPI is the default, so without its JAAS config the likely mistake is that `key` is not set. */
+function checkMechanism(
+  { texts, jaas: sections }: Pick<LinkSecurityOptions, "texts" | "jaas">,
+  { key, listener, mechanism }: Record<
+    "key" | "listener" | "mechanism",
+    string
+  >,
+  reason: string,
+): void {
+  const lacksJaas = mechanism === "GSSAPI" &&
+    jaasOptions({ listener, mechanism, texts, sections }) === null;
+  if (CLIENT_MECHANISMS.includes(mechanism) && !lacksJaas) return;
+  const others = CLIENT_MECHANISMS.filter((each) => each !== mechanism);
+  throw new ConfigError(
+    `${key}: expected one of ${
+      others.join(", ")
+    }, ${reason}, got ${mechanism}` +
+      (lacksJaas ? `, which needs ${jaasKey(listener, mechanism)}` : ""),
+    { key },
+  );
 }
 
 /** The inter-broker listener. */

@@ -140,10 +140,18 @@ export class SaslAuthenticator {
         if (apiKey === apiKeys.ApiVersions && phase.name === "start") {
           return "serve";
         }
+        if (
+          frame[0] === GSSAPI_TOKEN && this.#rules.mechanisms.includes("GSSAPI")
+        ) {
+          this.#begin("GSSAPI", true);
+          return "token";
+        }
         throw new FrameError(
           frame[0] === GSSAPI_TOKEN
             ? "it authenticates with GSSAPI (Kerberos), which is not " +
-              "supported: use SCRAM-SHA-512 or client certificates"
+              `enabled on this listener: use ${
+                this.#rules.mechanisms.join(" or ")
+              }`
             : `${apiByKey(apiKey)?.name ?? `API ${apiKey}`} was requested ` +
               "before authentication: this listener requires SASL",
         );
@@ -172,16 +180,19 @@ export class SaslAuthenticator {
       );
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms };
     }
-    this.#mechanism = mechanism;
-    this.#phase = {
-      name: "tokens",
-      exchange: {
-        mechanism,
-        server: this.#rules.begin(mechanism),
-        isBare: apiVersion === 0,
-      },
-    };
+    this.#begin(mechanism, apiVersion === 0);
     return { errorCode: ErrorCode.NONE, mechanisms };
+  }
+
+  /** The connection has closed. */
+  close(): void {
+    if (this.#phase.name === "tokens") this.#phase.exchange.server.close?.();
+  }
+
+  #begin(mechanism: string, isBare: boolean): void {
+    const server = this.#rules.begin(mechanism);
+    this.#mechanism = mechanism;
+    this.#phase = { name: "tokens", exchange: { mechanism, server, isBare } };
   }
 
   #mayBeginAgain(mechanism: string): boolean {
@@ -229,12 +240,15 @@ export class SaslAuthenticator {
   }
 
   /**
-   * Handles a token without a header; `null` if the client is disconnected without a
-   * response.
+   * Handles a token without a header; `null` if it has no response: after a failure, and
+   * at the end of GSSAPI.
    */
   async respondBare(token: Uint8Array): Promise<Uint8Array | null> {
     try {
-      return (await this.#take(token)).token;
+      const reply = await this.#take(token);
+      return reply.login !== null && this.#mechanism === "GSSAPI"
+        ? null
+        : reply.token;
     } catch (error) {
       await this.#rejected(error);
       return null;
@@ -301,7 +315,7 @@ export class SaslAuthenticator {
   }
 }
 
-/** The first byte of a Kerberos token: 0.9 clients sent one without a handshake. */
+/** The first byte of a Kerberos token: older clients send one without a handshake. */
 const GSSAPI_TOKEN = 0x60;
 
 const NOT_NOW = {

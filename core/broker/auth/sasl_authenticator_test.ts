@@ -210,7 +210,7 @@ Deno.test("before authentication, a client can do nothing else", () =>
     const old = await broker.connect(1);
     await old.io.write(Uint8Array.of(0, 0, 0, 4, 0x60, 0x82, 1, 2));
     ok(await old.isClosed());
-    match(broker.lines.join("\n"), /GSSAPI \(Kerberos\).*use SCRAM-SHA-512/);
+    match(broker.lines.join("\n"), /GSSAPI \(Kerberos\).*not enabled.*: use /);
 
     const kerberos = await broker.connect(1);
     const rejection = await kerberos.call(HANDSHAKE, 1, {

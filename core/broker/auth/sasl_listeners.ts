@@ -13,8 +13,10 @@ import {
   jaasKey,
   jaasOptions,
   type JaasSections,
+  KERBEROS_MODULE,
   plainUsers,
 } from "../../platform/security/sasl/jaas_logins.ts";
+import { Acceptor } from "../../platform/security/kerberos/acceptor.ts";
 import { documentAt } from "../../platform/security/sasl/documents.ts";
 import { Jwks } from "../../platform/security/sasl/jwks.ts";
 import {
@@ -59,7 +61,13 @@ export interface LoginsOptions {
 const DECOY_KEY_BYTES = 32;
 
 /** The mechanisms that are served, in the order in which they are recommended. */
-const SERVED = ["SCRAM-SHA-512", "SCRAM-SHA-256", "OAUTHBEARER", "PLAIN"];
+const SERVED = [
+  "SCRAM-SHA-512",
+  "SCRAM-SHA-256",
+  "OAUTHBEARER",
+  "GSSAPI",
+  "PLAIN",
+];
 
 export class SaslListeners {
   /** Incremented whenever a stored user may have changed. */
@@ -69,6 +77,7 @@ export class SaslListeners {
   readonly #decoyKey: Uint8Array;
   /** The listeners that accept unsecured OAUTHBEARER tokens. */
   readonly #unsecured = new Set<string>();
+  readonly #acceptors: Acceptor[] = [];
 
   /** @throws {ConfigError} If a listener's SASL settings are invalid. */
   constructor(options: LoginsOptions) {
@@ -79,6 +88,11 @@ export class SaslListeners {
         this.#rules.set(name, this.#rulesOf(name));
       }
     }
+  }
+
+  /** @throws {ConfigError} If a listener enables GSSAPI, and cannot verify tickets. */
+  async checkKerberos(): Promise<void> {
+    for (const acceptor of this.#acceptors) await acceptor.open();
   }
 
   /**
@@ -100,18 +114,24 @@ export class SaslListeners {
         audit: failedAuthentication(peerHost, listenerName, reason),
       });
     };
-    return new SaslAuthenticator(rules, this.#options.host.clock, {
-      onDone: () => {
-        counts.logins.count++;
-        connection.admit();
+    const authenticator = new SaslAuthenticator(
+      rules,
+      this.#options.host.clock,
+      {
+        onDone: () => {
+          counts.logins.count++;
+          connection.admit();
+        },
+        onTokenRejected: (reason) => recordFailure(reason, "warn"),
+        onFailed: (reason) => {
+          // The connection logs the reason when it closes.
+          recordFailure(reason, "debug");
+          connection.finish(reason);
+        },
       },
-      onTokenRejected: (reason) => recordFailure(reason, "warn"),
-      onFailed: (reason) => {
-        // The connection logs the reason when it closes.
-        recordFailure(reason, "debug");
-        connection.finish(reason);
-      },
-    });
+    );
+    connection.closed.then(() => authenticator.close());
+    return authenticator;
   }
 
   /** A listener's authentication requirements; `undefined` if it has none. */
@@ -181,12 +201,37 @@ export class SaslListeners {
         ? this.#unsecuredServer(listener, options ?? new Map())
         : this.#bearerServer(listener, options ?? new Map());
     }
+    if (mechanism === "GSSAPI") return this.#kerberosServer(listener, options);
     throw unusable(
       listener,
-      mechanism === "GSSAPI"
-        ? "enables GSSAPI (Kerberos), which is not supported"
-        : `enables ${JSON.stringify(mechanism)}, which is not supported`,
+      `enables ${JSON.stringify(mechanism)}, which is not supported`,
     );
+  }
+
+  #kerberosServer(
+    listener: string,
+    options: ReadonlyMap<string, string> | null,
+  ): () => SaslServer {
+    const { host, config, texts } = this.#options;
+    const key = jaasKey(listener, "GSSAPI");
+    if (options === null) {
+      throw new ConfigError(
+        `sasl.enabled.mechanisms: listener ${listener} enables GSSAPI (Kerberos), the default, but has no keytab; ` +
+          `configure ${KERBEROS_MODULE} in ${key}, or enable another mechanism instead, such as ${
+            SERVED[0]
+          }`,
+        { key: "sasl.enabled.mechanisms" },
+      );
+    }
+    const rules = configOfListener(
+      config(),
+      texts,
+      listener,
+      "GSSAPI",
+    )["sasl.kerberos.principal.to.local.rules"];
+    const acceptor = new Acceptor(host, options, key, rules);
+    this.#acceptors.push(acceptor);
+    return () => acceptor.begin();
   }
 
   /** @throws {ConfigError} With `security.strict`, unless the listener is on loopback. */

@@ -38,7 +38,7 @@ export async function checkSettings(
   const kraft = kraftSettings(config);
   const listeners = brokerListeners(config);
   httpListeners(config);
-  new SaslListeners({
+  await new SaslListeners({
     host,
     config: () => config,
     texts,
@@ -48,7 +48,7 @@ export async function checkSettings(
     findToken: () => Promise.resolve(null),
     metrics: new BrokerMetrics(),
     logger,
-  });
+  }).checkKerberos();
   if (kraft !== null && !isSingleNode(config)) controllerLogin(node, kraft);
   if (isDedicatedController(config)) return;
   const tls = new ListenerTls({

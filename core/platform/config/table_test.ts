@@ -110,6 +110,8 @@ const NOT_SHOWN_THERE = [
   "sasl.oauthbearer.jwt.validator.class",
   "sasl.oauthbearer.method",
   "sasl.oauthbearer.scope",
+  "sasl.kerberos.keytab",
+  "sasl.kerberos.principal",
   "sasl.password",
   "sasl.username",
   "remote.log.reader.cache.bytes",

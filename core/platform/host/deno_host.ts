@@ -6,6 +6,7 @@ import { DenoDiskThread } from "./deno/disk_writer.ts";
 import { DenoNet } from "./deno/net.ts";
 import { denoThreads, usesWorkers } from "./deno/worker.ts";
 import type { Host } from "./host.ts";
+import { loadKerberos } from "./linux/kerberos/load.ts";
 import { monotonicMs } from "./linux/clock.ts";
 import { speedUpClock, systemHost } from "./system_host.ts";
 
@@ -18,6 +19,7 @@ export function denoHost(): Host {
       usesWorkers() ? (events) => new DenoDiskThread(events) : undefined,
     ),
     net: new DenoNet(),
+    kerberos: loadKerberos,
     threads: denoThreads(),
   };
 }

@@ -7,6 +7,7 @@
 // these calls (`core/log/writer/`).
 
 import type { FileRange } from "../base/file_range.ts";
+import type { KerberosLoader } from "./kerberos.ts";
 import type { Threads } from "./threads.ts";
 import type { DiskCall } from "./disk_calls.ts";
 import type { TlsClient, TlsListening, TlsServer } from "./tls/tls.ts";
@@ -379,6 +380,8 @@ export interface ClientHost {
   listDirectory?(path: string): string[] | null;
   /** Why these keys fail a TLS handshake; `null` if they pass. Missing without real TLS. */
   tryKeys?(server: TlsServer): Promise<string | null>;
+  /** Missing on a simulated machine without Kerberos. */
+  readonly kerberos?: KerberosLoader;
   /** Reports a problem that no call of the application can receive. */
   warn?(line: string): void;
 }

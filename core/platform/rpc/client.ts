@@ -142,6 +142,8 @@ export class KafkaConnection {
   #cancelLoginTimer: () => void = () => {};
   /** The authentication in progress, which requests wait for; `null` if there is none. */
   #login: Promise<void> | null = null;
+  /** When the client re-authenticates, on the monotonic clock; `null` if that is not scheduled. */
+  #reauthenticateAtMs: number | null = null;
   #responseCount = 0;
   #closedBecause: Error | null = null;
   readonly #onClose: (() => void)[] = [];
@@ -284,6 +286,7 @@ export class KafkaConnection {
   }
 
   #mayStart(): boolean {
+    this.#reauthenticateIfDue();
     return this.#login === null &&
       this.#inFlight.length < this.#options.inFlightMax;
   }
@@ -348,7 +351,7 @@ export class KafkaConnection {
       address: this.address,
       versionOf: (request) => this.versionOf(request),
       send: (api, version, request) => this.#start(api, version, request, {}),
-      sendBare: (token) => this.#sendBare(token),
+      sendBare: (token, hasResponse) => this.#sendBare(token, hasResponse),
     });
     this.#login = proof.then(() => {}, () => {});
     let lastsMs: number;
@@ -369,19 +372,43 @@ export class KafkaConnection {
     }
     this.#startHeld();
     if (lastsMs > 0 && this.isOpen) {
-      this.#cancelLoginTimer = this.#host.clock.after(
-        lastsMs * LOGIN_SHARE,
-        () => this.#logIn(login, true).catch(() => {}),
+      const { clock } = this.#host;
+      const delayMs = lastsMs * LOGIN_SHARE;
+      this.#reauthenticateAtMs = clock.monotonicMs() + delayMs;
+      this.#cancelLoginTimer = clock.after(
+        delayMs,
+        () => this.#reauthenticate(),
       );
     }
   }
 
+  /** After a stall, a request may come before the timer. The broker would close the expired session. */
+  #reauthenticateIfDue(): void {
+    const dueMs = this.#reauthenticateAtMs;
+    if (dueMs !== null && this.#host.clock.monotonicMs() >= dueMs) {
+      this.#reauthenticate();
+    }
+  }
+
+  #reauthenticate(): void {
+    this.#cancelLoginTimer();
+    this.#reauthenticateAtMs = null;
+    if (this.isOpen) this.#logIn(this.#options.login!, true).catch(() => {});
+  }
+
   /** Sends a raw token, as brokers before Kafka 1.0 expect, and returns the broker's token. */
-  #sendBare(token: Uint8Array): Promise<Uint8Array> {
+  #sendBare(token: Uint8Array, hasResponse: boolean): Promise<Uint8Array> {
     return new Promise<Uint8Array>((resolve, reject) => {
       const writer = new Writer(new Uint8Array(token.length + OVERHEAD_BYTES));
       writer.int32(token.length);
       writer.raw(token);
+      if (this.#closedBecause !== null) {
+        return reject(this.#lost({ name: "a SASL token" }));
+      }
+      if (!hasResponse) {
+        this.#write(writer.written());
+        return resolve(new Uint8Array(0));
+      }
       this.#frames.allowsEmpty = true;
       const timeoutMs = this.#options.requestTimeoutMs;
       this.#await(writer.written(), {
@@ -404,6 +431,7 @@ export class KafkaConnection {
   ): Promise<void> {
     const version = this.versionOf(api.request, options.versionMax);
     if (version < 0) throw tooOld(this, api.request);
+    this.#reauthenticateIfDue();
     while (this.#login !== null) await this.#login;
     if (this.#closedBecause !== null) throw this.#lost(api);
     const correlationId = this.#nextCorrelationId();

@@ -18,8 +18,8 @@ export interface LoginChannel {
     version: number,
     request: InferInput<Q>,
   ): Promise<Infer<R>>;
-  /** Sends a token without Kafka's header; returns the broker's token, which has none either. */
-  sendBare(token: Uint8Array): Promise<Uint8Array>;
+  /** Sends a token without Kafka's header; returns the broker's token, which has none either, or else nothing. */
+  sendBare(token: Uint8Array, hasResponse: boolean): Promise<Uint8Array>;
 }
 
 /**

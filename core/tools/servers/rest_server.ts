@@ -26,8 +26,8 @@ export function loginsOf(
     return null;
   }
   const mechanism = config.get("sasl.mechanisms") ??
-    config.get("sasl.mechanism") ?? "";
-  if (/OAUTH|AWS_MSK_IAM/i.test(mechanism)) {
+    config.get("sasl.mechanism") ?? "GSSAPI";
+  if (/GSSAPI|OAUTH|AWS_MSK_IAM/i.test(mechanism)) {
     throw new UsageError(
       `clients authenticate with a user name and password, which ${mechanism} ` +
         "does not support: use SCRAM, PLAIN or --anonymous",

@@ -1109,6 +1109,22 @@ export const brokerRowsUsed = {
     dynamic: "per-broker",
     doc: "Users and passwords of a SASL mechanism, in JAAS format.",
   },
+  "sasl.kerberos.principal.to.local.rules": {
+    type: "list",
+    default: ["DEFAULT"],
+    importance: "medium",
+    dynamic: "per-broker",
+    doc:
+      "Rules that map Kerberos principals to user names. A change needs a restart.",
+  },
+  "sasl.kerberos.service.name": {
+    type: "string",
+    default: null,
+    importance: "medium",
+    dynamic: "per-broker",
+    doc:
+      "The first component of the brokers' Kerberos principals; `kafka` unless this or the JAAS option `serviceName` is set. A change needs a restart.",
+  },
   "sasl.mechanism.inter.broker.protocol": {
     type: "string",
     default: "GSSAPI",

@@ -173,15 +173,6 @@ export const brokerRowsUnused = {
   "sasl.kerberos.min.time.before.relogin": unused("long", 60_000, "medium", {
     dynamic: "per-broker",
   }),
-  "sasl.kerberos.principal.to.local.rules": unused(
-    "list",
-    ["DEFAULT"],
-    "medium",
-    { dynamic: "per-broker" },
-  ),
-  "sasl.kerberos.service.name": unused("string", null, "medium", {
-    dynamic: "per-broker",
-  }),
   "sasl.kerberos.ticket.renew.jitter": unused("double", 0.05, "medium", {
     dynamic: "per-broker",
   }),

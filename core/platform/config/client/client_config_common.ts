@@ -87,11 +87,31 @@ export const commonClientRows = {
     type: "password",
     default: null,
     importance: "medium",
-    doc: "User and password, in JAAS format.",
+    doc: "Credentials, in JAAS format.",
+  },
+  "sasl.kerberos.keytab": {
+    type: "string",
+    default: null,
+    importance: "medium",
+    doc:
+      "Kerberos keytab (librdkafka's name). Without it and a JAAS config, GSSAPI uses the ticket from `kinit`.",
   },
   "sasl.kerberos.kinit.cmd": unused("string", "/usr/bin/kinit", "low"),
   "sasl.kerberos.min.time.before.relogin": unused("long", 60_000, "low"),
-  "sasl.kerberos.service.name": unused("string", null, "medium"),
+  "sasl.kerberos.principal": {
+    type: "string",
+    default: null,
+    importance: "medium",
+    doc:
+      "The principal in `sasl.kerberos.keytab`; by default its first one (librdkafka's name).",
+  },
+  "sasl.kerberos.service.name": {
+    type: "string",
+    default: null,
+    importance: "medium",
+    doc:
+      "The first component of the brokers' Kerberos principals; `kafka` unless this or the JAAS option `serviceName` is set.",
+  },
   "sasl.kerberos.ticket.renew.jitter": unused("double", 0.05, "low"),
   "sasl.kerberos.ticket.renew.window.factor": unused("double", 0.8, "low"),
   "sasl.login.refresh.buffer.seconds": unused("short", 300, "low", {
@@ -115,7 +135,7 @@ export const commonClientRows = {
     default: "GSSAPI",
     importance: "medium",
     doc:
-      "SASL mechanism: SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER or AWS_MSK_IAM.",
+      "SASL mechanism: SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER, GSSAPI (Kerberos) or AWS_MSK_IAM.",
   },
   "sasl.mechanisms": {
     type: "string",

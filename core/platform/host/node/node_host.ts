@@ -1,6 +1,7 @@
 // The host for programs that use kq's client, built on Node's modules, which Deno also
 // has. See library.ts.
 
+import { loadKerberos } from "../linux/kerberos/load.ts";
 import type { LibraryHost } from "../library_host.ts";
 import { NodeNet } from "./net.ts";
 import { systemHost } from "../system_host.ts";
@@ -10,6 +11,7 @@ export function nodeHost(): LibraryHost {
   return {
     ...systemHost,
     net: new NodeNet(),
+    kerberos: loadKerberos,
     warn: nodeWarning,
     failAtExit,
     crash,

@@ -15,12 +15,14 @@ import type { PlainUsers } from "./plain.ts";
 /** Sections of a JAAS file by name. */
 export type JaasSections = ReadonlyMap<string, readonly JaasEntry[]>;
 
+export const KERBEROS_MODULE = "com.sun.security.auth.module.Krb5LoginModule";
 const KAFKA = "org.apache.kafka.common.security";
 const MODULES: { readonly [mechanism: string]: string } = {
   "PLAIN": `${KAFKA}.plain.PlainLoginModule`,
   "SCRAM-SHA-256": `${KAFKA}.scram.ScramLoginModule`,
   "SCRAM-SHA-512": `${KAFKA}.scram.ScramLoginModule`,
   "OAUTHBEARER": `${KAFKA}.oauthbearer.OAuthBearerLoginModule`,
+  "GSSAPI": KERBEROS_MODULE,
 };
 const SECTION = "KafkaServer";
 const USER_PREFIX = "user_";

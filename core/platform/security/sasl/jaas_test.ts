@@ -52,9 +52,9 @@ Deno.test("a malformed JAAS line is rejected without showing the password", () =
 });
 
 Deno.test("a JAAS line of an unsupported mechanism names the supported ones", () => {
-  const entry = parseJaasLine("a.Krb5LoginModule required;", "key");
+  const entry = parseJaasLine("a.NtlmLoginModule required;", "key");
   throws(
-    () => requireModule(entry, "GSSAPI", "key"),
-    /GSSAPI is not supported. Use PLAIN, SCRAM/,
+    () => requireModule(entry, "NTLM", "key"),
+    /NTLM is not supported. Use PLAIN, SCRAM/,
   );
 });

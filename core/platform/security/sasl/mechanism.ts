@@ -32,6 +32,8 @@ export interface SaslServer {
    * @throws {SaslError} If authentication fails; the exchange is over.
    */
   respond(token: Uint8Array): SaslReply | Promise<SaslReply>;
+  /** Frees what an unfinished exchange holds. */
+  close?(): void;
 }
 
 /** The client's side of one exchange. */
@@ -46,6 +48,12 @@ export interface SaslClient {
    * know the password.
    */
   next(response: Uint8Array): Uint8Array | null;
+  /** True if the server has no token to send in response to the latest one. */
+  readonly isComplete?: boolean;
+  /** The error for a rejection by the server: a `SaslError`, unless a retry may succeed. */
+  onRejected?(reason: string): Error;
+  /** Frees what the exchange holds, however it has ended. */
+  close?(): void;
 }
 
 /** A failed authentication. */

@@ -1,6 +1,11 @@
 // The credentials with which a broker or controller authenticates to another node.
 
 import { configOfListener } from "../../config/broker/listener_keys.ts";
+import {
+  jaasCredentials,
+  kerberosLogin,
+  serviceNameOf,
+} from "../kerberos/login.ts";
 import { jaasKey, jaasOptions } from "./jaas_logins.ts";
 import { type OwnLogin, ownLogin, unsecuredLogin } from "./own_login.ts";
 import {
@@ -19,6 +24,12 @@ export function nodeLogin(
   const options = jaasOptions({ listener, mechanism, texts, sections }) ??
     new Map();
   const own = configOfListener(config, texts, listener, mechanism);
+  if (mechanism === "GSSAPI") {
+    return kerberosLogin(
+      jaasCredentials(options, key),
+      serviceNameOf(own, options),
+    );
+  }
   const address = own["sasl.oauthbearer.token.endpoint.url"];
   const isUnsecured = mechanism === "OAUTHBEARER" && address === null &&
     usesUnsecuredTokens(settings, listener);

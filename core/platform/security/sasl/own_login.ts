@@ -39,6 +39,7 @@ export const CLIENT_MECHANISMS = [
   "SCRAM-SHA-256",
   "SCRAM-SHA-512",
   "OAUTHBEARER",
+  "GSSAPI",
 ];
 
 export interface PasswordLogin {

@@ -75,12 +75,7 @@ function parseRule(
   return (subject) => {
     if (!whole.test(subject)) return undefined;
     try {
-      const name = subject.replace(each, (...found) => {
-        const end = found.findIndex((value) => typeof value === "number");
-        // Named groups come last, if there are any.
-        const names = found.slice(end + 2)[0] ?? {};
-        return expand(replacement, found.slice(0, end), names);
-      });
+      const name = replaceAsJava(subject, each, replacement);
       if (letters === "") return name;
       return letters === "L" ? name.toLowerCase() : name.toUpperCase();
     } catch (error) {
@@ -90,7 +85,24 @@ function parseRule(
   };
 }
 
-/** @throws {RangeError} If it refers to a group that the pattern does not have. */
+/**
+ * Replaces matches, with Java's syntax for the replacement.
+ *
+ * @throws {RangeError} If it refers to a group that the pattern does not have.
+ */
+export function replaceAsJava(
+  text: string,
+  pattern: RegExp,
+  replacement: string,
+): string {
+  return text.replace(pattern, (...found) => {
+    const end = found.findIndex((value) => typeof value === "number");
+    // Named groups come last, if there are any.
+    const names = found.slice(end + 2)[0] ?? {};
+    return expand(replacement, found.slice(0, end), names);
+  });
+}
+
 function expand(
   replacement: string,
   groups: readonly string[],
