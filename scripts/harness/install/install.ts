@@ -79,11 +79,20 @@ function withApt<T>(use: () => Promise<T>): Promise<T> {
  *
  * @throws {UnavailableError}
  */
-export async function debianTool(name: string): Promise<string> {
+export async function debianTool(
+  name: string,
+  packageName = name,
+): Promise<string> {
   const find = () => run("sh", ["-c", `command -v ${name}`]).catch(() => null);
   const found = await find();
   if (found !== null) return found;
-  const install = ["install", "-y", "-q", "--no-install-recommends", name];
+  const install = [
+    "install",
+    "-y",
+    "-q",
+    "--no-install-recommends",
+    packageName,
+  ];
   await withApt(() =>
     run("apt-get", install).catch(async () => {
       await run("apt-get", ["update", "-q"]);

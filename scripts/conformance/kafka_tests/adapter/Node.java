@@ -18,7 +18,7 @@ final class Node {
   /** The name of the listener and the super user that the adapter adds to a secured broker. */
   static final String OWN_LISTENER = "ADAPTER", OWN_USER = "adapter";
   private static final boolean IS_KAFKA = Boolean.getBoolean("adapter.kafka");
-  private static final String JAAS_FILE = "java.security.auth.login.config";
+  private static final List<String> SECURITY_FILES = List.of("java.security.auth.login.config", "java.security.krb5.conf");
   private static final int FIRST_PORT = 10_000, PORT_COUNT = 10_000;
   private static int portsTaken;
 
@@ -115,8 +115,8 @@ final class Node {
     }
     var command = Stream.concat(System.getProperty("adapter.command").lines(), Stream.of(file.toString())).toList();
     var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    String jaas = System.getProperty(JAAS_FILE);
-    if (jaas != null) builder.environment().put(IS_KAFKA ? "JAVA_TOOL_OPTIONS" : "KAFKA_OPTS", "-D" + JAAS_FILE + "=" + jaas);
+    String flags = SECURITY_FILES.stream().filter(System.getProperties()::containsKey).map(key -> "-D" + key + "=" + System.getProperty(key)).collect(joining(" "));
+    if (!flags.isEmpty()) builder.environment().put(IS_KAFKA ? "JAVA_TOOL_OPTIONS" : "KAFKA_OPTS", flags);
     process = builder.start();
   }
 
