@@ -12,6 +12,9 @@ type Texts = ReadonlyMap<string, string>;
 
 export const DEFAULTS_VERSION = "kafka.defaults.version";
 
+/** A symbol, so that it stays in copies of a configuration and is in no list of settings. */
+const SEGMENT_SIZE_SET = Symbol("log.segment.bytes is set");
+
 const KAFKA_4: Texts = new Map([
   [DEFAULTS_VERSION, "4"],
   ["group.consumer.assignors", "uniform,range"],
@@ -43,7 +46,15 @@ export function readBrokerConfig(
   const all = hasKafka4Defaults(texts)
     ? new Map([...KAFKA_4, ...texts])
     : texts;
-  return readConfig(brokerConfig, all, options);
+  const config = readConfig(brokerConfig, all, options);
+  return texts.has("log.segment.bytes")
+    ? Object.assign(config, { [SEGMENT_SIZE_SET]: true })
+    : config;
+}
+
+/** Whether `log.segment.bytes` is set, even if to its default. */
+export function hasOwnSegmentSize(config: BrokerConfig): boolean {
+  return SEGMENT_SIZE_SET in config;
 }
 
 /** A setting's default under these static settings, as DescribeConfigs shows it. */

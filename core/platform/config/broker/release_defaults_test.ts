@@ -3,6 +3,7 @@ import { ConfigSource, describeTopicConfig } from "../describe.ts";
 import { LONG_MAX } from "../row.ts";
 import { topicConfigFromBroker } from "../topic/topic_defaults.ts";
 import { loadBrokerConfig } from "./broker_config_load.ts";
+import { readBrokerConfig } from "./release_defaults.ts";
 
 const AFTER = "message.timestamp.after.max.ms";
 const KRAFT = "process.roles=broker,controller";
@@ -44,4 +45,14 @@ Deno.test("a version may have a patch number, as in Kafka", () => {
     });
     strictEqual(config["inter.broker.protocol.version"], version);
   }
+});
+
+Deno.test("a log.segment.bytes that equals its default counts as set", () => {
+  const isSet = (...texts: [string, string][]): boolean | undefined =>
+    topicConfigFromBroker({ ...readBrokerConfig(new Map(texts)) }, new Map())
+      .isSegmentSizeSet;
+  deepStrictEqual([isSet(), isSet(["log.segment.bytes", "1073741824"])], [
+    false,
+    true,
+  ]);
 });
