@@ -326,3 +326,25 @@ test("a live window closes without an interval for each query before it", async 
     await run("SHOW QUERIES;", 2100);
   }
 });
+
+for (const [everySeconds, holds] of [[Infinity, false], [6, true]] as const) {
+  test(`a backfill that WHERE removes ${holds ? "in part holds" : "does not hold"} the live windows`, async ({ run, pull }) => {
+    await run(
+      `CREATE STREAM live AS SELECT * FROM orders WHERE item = 'a';
+      CREATE TABLE n AS SELECT id, COUNT(*) c FROM live WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 0 SECONDS) GROUP BY id EMIT FINAL;`,
+    );
+    // The keys a and d have different partitions.
+    for (let step = 1; step <= 100; step++) {
+      const item = step % (4 * everySeconds) === 0 ? "a" : "b";
+      await run(
+        `INSERT INTO orders (ROWTIME, id, item) VALUES (${step}, 'd', '${item}'); ${
+          order(100_000 + step * 250)
+        }`,
+        200,
+      );
+    }
+    const { rows, dropped } = await pull("n");
+    equal(dropped, undefined);
+    ok(holds ? rows.length === 0 : rows.length >= 20, `${rows.length} windows`);
+  });
+}

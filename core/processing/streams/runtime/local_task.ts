@@ -25,14 +25,14 @@ import {
   clusterTopicName,
   internalTopicName,
   type StorePlan,
-  type TopologyPlan,
 } from "../topology/plan.ts";
 import { OffsetSum } from "./assignment/group_messages.ts";
 import type { Outbox } from "./outbox.ts";
 import { partsOf, type TaskName } from "./task_name.ts";
+import { FILTERED_MS, FilterTime } from "./watermarks/filter_time.ts";
 import type { CommittedTimes } from "./watermarks/progress.ts";
 import type { Place } from "./work_plan.ts";
-import { lookupTablesOf } from "./watermarks/pipeline.ts";
+import { lookupTablesOf, type PipelinePlan } from "./watermarks/pipeline.ts";
 
 /** A store's changelog, and how far the store has applied it. */
 export interface Changelog extends Place {
@@ -54,7 +54,7 @@ export interface WatermarkRole {
 
 export interface LocalTaskParts {
   readonly roleOf: (subtopology: number) => WatermarkRole;
-  readonly plan: TopologyPlan;
+  readonly plan: PipelinePlan;
   readonly name: TaskName;
   readonly host: Omit<TaskHost, "stores">;
   readonly globals: GlobalState | null;
@@ -91,6 +91,8 @@ export class LocalTask {
   readonly #state: TaskState | null;
   readonly #nowMs: () => number;
   #stateCommittedMs: number;
+  /** `null` outside a pipeline. */
+  readonly #filterTime: FilterTime | null;
 
   constructor(parts: LocalTaskParts) {
     const { plan, name, host, globals, instance, nowMs } = parts;
@@ -118,10 +120,18 @@ export class LocalTask {
     this.isOnlyHere = stores.some((store) =>
       store.isPersistent && store.changelog === null
     );
+    const filterTime = plan.pipeline ? new FilterTime() : null;
+    this.#filterTime = filterTime;
+    const emit: TaskHost["emit"] = filterTime === null
+      ? host.emit
+      : (...record) => {
+        filterTime.noteOutput();
+        host.emit(...record);
+      };
     this.engine = createTask(
       plan,
       { subtopology, partition },
-      { ...host, stores: { tables } },
+      { ...host, emit, stores: { tables } },
       globals,
     );
     if (this.role.hasWatermark) this.restoreUpTo([]);
@@ -214,10 +224,19 @@ export class LocalTask {
     }
     if (hasWatermark) emitted.set(MetadataKey.watermark, engine.watermarkMs);
     else emitted.delete(MetadataKey.watermark);
+    emitted.delete(MetadataKey.filtered);
+    emitted.delete(MetadataKey.filteredAt);
+    const filteredMs = this.#filterTime?.atCommit(this.#nowMs()) ?? 0;
     return (isTracked ? this.inputs! : engine.positions()).flatMap(
       ({ topic }) => {
         const offset = this.nextOffset({ topic, partition }, consumer);
         if (offset === null) return [];
+        if (filteredMs >= FILTERED_MS && engine.holdMs === 0) {
+          emitted.set(MetadataKey.filtered, filteredMs).set(
+            MetadataKey.filteredAt,
+            offset,
+          );
+        }
         const partitionMs = engine.partitionMs(topic);
         const metadata = encodeOffsetMetadata({ partitionMs, emitted });
         return [{ topic, partition, offset, metadata }];

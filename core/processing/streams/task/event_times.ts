@@ -16,6 +16,10 @@ export const MetadataKey = {
   tablesAhead: "kq:ahead",
   /** With the task's id: the late records that it has ever dropped. */
   lateCount: "kq:late:",
+  /** See `FilterTime`. */
+  filtered: "kq:filtered",
+  /** The offset at which that time was measured: kq 0.12 would commit it again with later offsets. */
+  filteredAt: "kq:filtered-at",
   /** The prefix for each operator that has seen a timestamp beyond the watermark. */
   waiting: "kq:waiting:",
 } as const;

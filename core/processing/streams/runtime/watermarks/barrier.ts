@@ -97,6 +97,26 @@ export function withoutUnused(
 }
 
 /**
+ * A barrier without the sources whose tasks have read, and filtered out, all records that arrived
+ * between two snapshots. `null` if there are none. A task with older lag may still write, so it counts.
+ */
+export function barrierPastFilters(
+  upstream: Upstream,
+  since: Snapshot,
+  until: Snapshot,
+  now: Snapshot,
+): Barrier | null {
+  const sources = upstream.sources.filter((place) => {
+    const { filteredMs, offset } = now.of(place);
+    return filteredMs <= until.atMs - since.atMs ||
+      offset < until.of(place).endOffset;
+  });
+  return sources.length === upstream.sources.length
+    ? null
+    : new Barrier({ ...upstream, sources }, since, now);
+}
+
+/**
  * The other applications that have lag and make no progress, while other writers keep sending
  * records. Without other writers, no result is delayed that could be complete, so nothing is stalled.
  */

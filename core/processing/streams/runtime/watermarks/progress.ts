@@ -37,6 +37,8 @@ export interface CommittedTimes {
 export interface Progress extends CommittedTimes {
   /** The committed offset; 0 if there is none. */
   readonly offset: number;
+  /** For how long the task has filtered out all its records; 0 if that is less than `FILTERED_MS`. */
+  readonly filteredMs: number;
   /** The high watermark, read after the committed offsets of all partitions. */
   readonly endOffset: number;
   /** Since when `endOffset` is known to be unchanged, by the monotonic clock. */
@@ -65,9 +67,13 @@ export class Snapshot {
   ): void {
     const offset = Math.max(committed.offset, 0);
     const before = previous?.of(committed);
+    const { emitted } = decodeOffsetMetadata(committed.metadata);
     this.#partitions.set(inputKey(committed), {
       ...committedTimes(committed.metadata),
       offset,
+      filteredMs: emitted.get(MetadataKey.filteredAt) === offset
+        ? emitted.get(MetadataKey.filtered) ?? 0
+        : 0,
       endOffset,
       endSinceMs: before?.endOffset === endOffset
         ? before.endSinceMs

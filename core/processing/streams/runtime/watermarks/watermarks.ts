@@ -19,6 +19,7 @@ import type { LocalTask, WatermarkRole } from "../local_task.ts";
 import type { StreamsSettings } from "../settings.ts";
 import {
   Barrier,
+  barrierPastFilters,
   isBacklog,
   partitionsAhead,
   STALLED_MS,
@@ -328,10 +329,11 @@ export class Watermarks {
     const olderBy = (ms: number): Snapshot | undefined =>
       snapshots.findLast(({ atMs }) => atMs <= now.atMs - ms);
     const since = olderBy(idleMs), earlier = olderBy(LEAD_MS);
-    if (since && earlier) {
+    const before = since && olderBy(now.atMs - since.atMs + idleMs);
+    if (before && earlier) {
       snapshots.splice(
         0,
-        Math.min(snapshots.indexOf(since), snapshots.indexOf(earlier)),
+        Math.min(snapshots.indexOf(before), snapshots.indexOf(earlier)),
       );
     }
     const ahead = new Set<string>();
@@ -347,6 +349,8 @@ export class Watermarks {
         }
       }
       const idle = since && new Barrier(upstream, since, now);
+      const filtered = before &&
+        barrierPastFilters(upstream, before, since, now);
       // Needs no idle partition, and so does not wait for one.
       const busy = new Barrier(upstream, null, now);
       if (idle?.slowest) {
@@ -358,7 +362,11 @@ export class Watermarks {
       for (const task of tasks) {
         if (task.subtopology !== id || !task.role.hasWatermark) continue;
         if (task.isRunning) {
-          this.#enqueue(task, now, idle ? [busy, idle] : [busy]);
+          this.#enqueue(
+            task,
+            now,
+            [busy, filtered, idle].filter((each) => !!each),
+          );
         } else if (task.inputs === null) {
           task.restoreUpTo(this.#inputsOf(task).map((place) => now.of(place)));
         }
