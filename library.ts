@@ -3,6 +3,7 @@
 // These functions use the real host. The functions of the same names in core/client/
 // take a host as their first argument, so they also run on a simulated one.
 
+import { parseHttpUrls } from "./core/platform/base/http_urls.ts";
 import * as admins from "./core/client/admin.ts";
 import {
   type ConfigTexts,
@@ -86,7 +87,6 @@ export type {
   ProducerRecord,
   RecordMetadata,
 } from "./core/client/producer/producer_record.ts";
-import { parseHttpUrls } from "./core/platform/base/http_urls.ts";
 
 // The types of arguments.
 export type { TimeoutOption, WithTimeout } from "./core/client/admin.ts";

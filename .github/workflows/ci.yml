@@ -33,11 +33,15 @@ jobs:
           - { runner: macos-15-intel, target: macos-x64 }
           - { runner: macos-15, target: macos-arm64 }
     runs-on: ${{ matrix.runner }}
+    # A failed macOS build does not withhold the Linux packages.
+    continue-on-error: ${{ startsWith(matrix.target, 'macos') }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
       - run: scripts/package archive
-      - run: dist/kq version | grep 'deno compile'
+      - run: |
+          dist/kq version | grep 'deno compile' ||
+            { echo "::error::The build fell back to the self-extracting file; the previous step has printed why"; exit 1; }
       # Also checks the worker threads and the kafka-*.sh links of the compiled file.
       - run: scripts/checks/smoke dist/kq
       - if: runner.os == 'Linux'

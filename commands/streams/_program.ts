@@ -6,6 +6,7 @@ import {
   importFailureOf,
   importProject,
 } from "../../core/platform/host/deno/project/import_project.ts";
+import { ignoredVariables } from "../../core/tools/cli/ignored_variables.ts";
 import { shareSignals } from "../../core/platform/host/deno/signals.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { readText } from "../../core/tools/cli/read_text.ts";
@@ -41,6 +42,14 @@ export async function loadProgram(
     : `${context.process.workingDirectory}/${file}`;
   // A file that cannot be read gets the same error as in every command.
   await readText(context, path);
+  for (
+    const line of ignoredVariables(
+      context.process,
+      "DENO_V8_FLAGS",
+      "NODE_OPTIONS",
+      "OTEL_DENO",
+    )
+  ) context.note(line);
   shareSignals();
   const loaded = await importProject(
     path,

@@ -44,9 +44,13 @@ export class RunningKq {
     }
   }
 
+  signal(name: Deno.Signal): void {
+    this.#child.kill(name);
+  }
+
   /** @returns The exit code. */
   async stop(signal: "SIGTERM" | "SIGINT" | "SIGKILL" = "SIGTERM") {
-    this.#child.kill(signal);
+    this.signal(signal);
     return await this.ended();
   }
 

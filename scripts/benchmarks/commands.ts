@@ -1,6 +1,7 @@
-// The wall time of short commands against a local broker, beside that of an empty Deno program.
+// The wall time and CPU time of short commands against a local broker, beside that of an empty Deno program.
 //
-// All commands and executables take turns, and figures are medians. The first two turns fill
+// All commands and executables take turns, and wall times are medians. CPU times are means,
+// because Linux counts them in ticks. The first two turns fill
 // the caches and do not count. KQ_BENCH_ROUNDS is the number of turns (21).
 //
 // usage: scripts/bench commands [KQ…]
@@ -9,6 +10,7 @@
 import { resolve } from "node:path";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { startKq, stopCleanly } from "../harness/brokers/single_broker.ts";
+import { childrenCpuSeconds } from "../harness/probe.ts";
 import { middle, printHead, printRow } from "./report/table.ts";
 
 const TURNS = Number(Deno.env.get("KQ_BENCH_ROUNDS") ?? 21);
@@ -62,21 +64,36 @@ Deno.writeTextFileSync(`${work}/record.txt`, "one\n");
 timeMs(builds[0], "produce orders record.txt");
 timeMs(builds[0], "consume orders -g billing --until-end");
 
-const turns = Array.from({ length: WARM_TURNS + TURNS }, () => ({
+const cpuMs = LINES.map(() => builds.map(() => 0));
+const turns = Array.from({ length: WARM_TURNS + TURNS }, (_, turn) => ({
   emptyMs: timeMs(Deno.execPath(), "run --no-config empty.js"),
-  linesMs: LINES.map((line) => builds.map((build) => timeMs(build, line))),
+  linesMs: LINES.map((line, row) =>
+    builds.map((build, column) => {
+      const before = childrenCpuSeconds();
+      const ms = timeMs(build, line);
+      const seconds = childrenCpuSeconds() - before;
+      if (turn >= WARM_TURNS) cpuMs[row][column] += 1000 * seconds / TURNS;
+      return ms;
+    })
+  ),
 })).slice(WARM_TURNS);
 
 const emptyMs = middle(turns.map((turn) => turn.emptyMs));
 console.log(`An empty Deno program takes ${emptyMs.toFixed(0)} ms.\n`);
 printHead(
   "command",
-  ...builds.flatMap((build) => [`${build}, ms`, "time / an empty program's"]),
+  ...builds.flatMap((
+    build,
+  ) => [`${build}, ms`, "time / an empty program's", "CPU ms"]),
 );
 for (const [row, line] of LINES.entries()) {
   const cells = builds.flatMap((_, column) => {
     const ms = middle(turns.map(({ linesMs }) => linesMs[row][column]));
-    return [ms.toFixed(0), (ms / emptyMs).toFixed(1)];
+    return [
+      ms.toFixed(0),
+      (ms / emptyMs).toFixed(1),
+      cpuMs[row][column].toFixed(0),
+    ];
   });
   printRow(`\`kq ${line}\``, ...cells);
 }

@@ -3,7 +3,7 @@
 //
 // usage: scripts/deno run -A scripts/checks/executable.ts KQ
 
-import { equal, match, ok } from "node:assert/strict";
+import { equal, match, ok, throws } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { RunningKq } from "../../core/testing/running_kq.ts";
@@ -58,6 +58,29 @@ const CHECKS: Record<string, () => unknown> = {
       "group.initial.rebalance.delay.ms=0",
       "offsets.topic.num.partitions=1",
     ]).until(/ready on/),
+  "a link with a script's name": () => {
+    Deno.symlinkSync(executable, `${work}/kafka-topics.sh`);
+    const args = [
+      "--bootstrap-server",
+      `127.0.0.1:${port}`,
+      "--create",
+      "--topic",
+      "linked",
+    ];
+    match(
+      String(execFileSync(`${work}/kafka-topics.sh`, args)),
+      /Created topic linked/,
+    );
+  },
+  "SIGUSR1": () => {
+    running[0].signal("SIGUSR1");
+    match(kq("topic list"), /linked/);
+  },
+  "a stack trace": () =>
+    throws(
+      () => kq("topic list --verbose --unknown"),
+      /at parseArgs \(core\/tools\/cli\//,
+    ),
   "worker and writer threads": async () => {
     kq("topic create packed --config compression.type=gzip");
     const text = Array.from({ length: 60_000 }, (_, index) => index).join(" ");

@@ -4,10 +4,19 @@ import { waitUntil } from "../../core/testing/wait_until.ts";
 
 /** CPU time of a process so far, user and system, in seconds. */
 export function cpuSeconds(pid: number): number {
+  return statSeconds(pid, 11);
+}
+
+/** CPU time of this process's children that have ended, in seconds. */
+export function childrenCpuSeconds(): number {
+  return statSeconds(Deno.pid, 13);
+}
+
+function statSeconds(pid: number, userField: number): number {
   const text = Deno.readTextFileSync(`/proc/${pid}/stat`);
   // The command name may contain spaces; the fields after its parenthesis do not.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / 100;
+  return (Number(fields[userField]) + Number(fields[userField + 1])) / 100;
 }
 
 /** The CPU time of a process's main thread so far. */

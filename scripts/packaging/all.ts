@@ -1,5 +1,6 @@
 // Builds the packages: see scripts/package.
 
+import { execFileSync } from "node:child_process";
 import { NOTICES_FILE } from "./notices.ts";
 import { makeWheel } from "./wheel.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
@@ -28,10 +29,14 @@ const PACKAGES = new Map<string, (work: string) => Promise<string>>([
   ["image", makeImage],
 ]);
 
-let built: Promise<unknown> | undefined;
+let isBuilt = false;
 
 async function copyExecutable(work: string): Promise<void> {
-  await (built ??= run("scripts/build", []));
+  // The build prints why it has fallen back to the self-extracting file.
+  if (!isBuilt) {
+    execFileSync("scripts/build", { stdio: ["ignore", "inherit", "inherit"] });
+  }
+  isBuilt = true;
   await Deno.copyFile("dist/kq", `${work}/kq`);
 }
 

@@ -3,8 +3,15 @@
 // Both methods bundle first, so that `deno compile` and the self-extracting file contain
 // the same program, with no imports left.
 
-import { bundleProgram, run } from "./bundle.ts";
+import { bundleProgram } from "./bundle.ts";
+import { compile, writeStandIn } from "./compiled.ts";
 import { writeSelfExtracting } from "./self_extracting.ts";
+
+if (Deno.args.includes("--stand-in")) {
+  await writeStandIn("dist/stand-in");
+  console.error("build: dist/stand-in/kq imitates the compiled executable");
+  Deno.exit();
+}
 
 const OUTPUT = "dist/kq";
 /** A private folder for this build, so that concurrent builds do not mix their files. */
@@ -15,42 +22,6 @@ const BUNDLE = `${WORK}/kq.js`;
 
 type Kind = "deno compile" | "self-extracting file";
 
-/** The V8 flags that launch.sh sets. */
-async function v8Flags(): Promise<string> {
-  const launcher = await Deno.readTextFile("scripts/packaging/launch.sh");
-  return /export DENO_V8_FLAGS="([^$"]+)/.exec(launcher)![1];
-}
-
-/** @returns The reason for a failure, or `null`. */
-async function compile(): Promise<string | null> {
-  await bundleProgram("deno compile", BUNDLE, { isOneFile: true });
-  const flags = ["--quiet", "--no-config", "--no-lock", "-A", "-o", MADE];
-  // The sources are checked elsewhere; the JSDoc types of bundled libraries do not resolve.
-  flags.push("--no-check");
-  // The runtime would keep its code cache in the temporary folder, where any user can replace it.
-  flags.push("--no-code-cache");
-  flags.push(`--v8-flags=${await v8Flags()}`);
-  try {
-    await run(Deno.execPath(), ["compile", ...flags, BUNDLE]);
-    return null;
-  } catch (error) {
-    // The innermost cause is more informative than the outer ones and the stack below it.
-    const causes = (error as Error).message.split("Stack backtrace")[0];
-    return causes.trim().split("\n").at(-1)!.trim();
-  }
-}
-
-/** A compiled executable has another runtime than the tests. @returns What does not work in it, or `null`. */
-async function tryCompiled(): Promise<string | null> {
-  console.error("build: trying the compiled executable");
-  const { success, stdout } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "-A", "scripts/checks/executable.ts", MADE],
-  }).output();
-  const [failure] = /(?<=^FAIL ).*/m.exec(new TextDecoder().decode(stdout)) ??
-    ["no result"];
-  return success ? null : `its executable failed a check: ${failure}`;
-}
-
 async function selfExtracting(): Promise<void> {
   await bundleProgram("self-extracting file", BUNDLE);
   await Deno.copyFile(Deno.execPath(), `${WORK}/deno`);
@@ -59,7 +30,7 @@ async function selfExtracting(): Promise<void> {
 
 let kind: Kind = "self-extracting file";
 if (!Deno.args.includes("--self-extracting")) {
-  const problem = await compile() ?? await tryCompiled();
+  const problem = await compile(WORK);
   if (problem === null) kind = "deno compile";
   else {
     console.error(`build: deno compile is not possible here (${problem})`);

@@ -1,7 +1,13 @@
 // Bundles a program and all its imports into one file.
 
 import { dirname } from "node:path";
-import { lazyProgram, MODULES_FILE, toAscii } from "./lazy_program.ts";
+import {
+  lazyProgram,
+  MODULES_FILE,
+  type PackageForm,
+  threadProgram,
+} from "./lazy_program.ts";
+import { lockedImports } from "./locked_packages.ts";
 import { noticesOf } from "./notices.ts";
 import { crc32OfText } from "../../core/platform/base/crc32.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
@@ -28,6 +34,11 @@ export async function run(
 const LIBRARY =
   /(?<=^\/\/ |^ +")[^"\n]*\/npm\/[^/\n]+\/((?:@[\w.-]+\/)?[\w.-]+\/\d[^/\n]*)/gm;
 
+/** An ES module has no `require`. Importing `node:module` for it costs 10 to 20 ms, and the libraries need only built-ins. */
+const REQUIRE = /^var __require = [^]*?^\}\);$/m;
+const BUILTIN_REQUIRE =
+  "var __require = (name) => process.getBuiltinModule(name);";
+
 /**
  * Bundles a module of the project, without paths of this machine.
  *
@@ -36,12 +47,32 @@ const LIBRARY =
 export async function bundle(
   entry: string,
   output: string,
-  flags: readonly string[] = [],
+  format: "esm" | "cjs" = "esm",
 ): Promise<string[]> {
-  const args = ["bundle", "--quiet", "--platform", "deno", ...flags];
-  await run(Deno.execPath(), [...args, "-o", output, entry]);
+  const { build, stop } = await import("esbuild");
+  const work = await Deno.makeTempDir({ prefix: "kq-bundle-" });
+  try {
+    await build({
+      entryPoints: [entry],
+      outfile: output,
+      format,
+      bundle: true,
+      platform: "node",
+      logLevel: "silent",
+      jsx: "automatic",
+      jsxImportSource: "preact",
+      tsconfigRaw: { compilerOptions: { useDefineForClassFields: true } },
+      plugins: [lockedImports(work)],
+    });
+  } finally {
+    await stop();
+    await Deno.remove(work, { recursive: true });
+  }
   const text = await Deno.readTextFile(output);
-  await Deno.writeTextFile(output, text.replaceAll(LIBRARY, "npm/$1"));
+  await Deno.writeTextFile(
+    output,
+    text.replaceAll(LIBRARY, "npm/$1").replace(REQUIRE, BUILTIN_REQUIRE),
+  );
   return [...new Set(text.match(LIBRARY))].sort();
 }
 
@@ -55,14 +86,14 @@ export async function bundle(
 export async function bundleProgram(
   kind: string,
   output: string,
-  { isOneFile = false }: { readonly isOneFile?: boolean } = {},
+  form: PackageForm = {},
 ): Promise<string> {
   // The program contains the page minified, without the names of its libraries.
   const libraries = await bundle("page/page.tsx", output);
   const threads: Record<string, string> = {};
   for (const entry of threadEntries("core")) {
     libraries.push(...await bundle(entry, output));
-    threads[`KQ_THREADS ${entry}`] = toAscii(await readBundle(output));
+    threads[`KQ_THREADS ${entry}`] = threadProgram(await readBundle(output));
   }
   libraries.push(...await bundle("main.ts", output));
   const notices = noticesOf(libraries);
@@ -75,7 +106,7 @@ export async function bundleProgram(
   const { program, modules } = lazyProgram(await readBundle(output), {
     commandTable: "commands/mod.ts",
     globals,
-    isOneFile,
+    ...form,
   });
   await Deno.writeTextFile(output, program);
   if (modules !== null) {
@@ -129,7 +160,7 @@ const UNUSED_PARQUET_IMPORT =
 
 /** A bundle's text, without the imports that would slow every start. */
 async function readBundle(path: string): Promise<string> {
-  const program = withoutModuleImport(await Deno.readTextFile(path))
+  const program = (await Deno.readTextFile(path))
     .replace(UNUSED_PARQUET_IMPORT, "");
   rejectEarlyImports(program);
   return program;
@@ -146,24 +177,5 @@ function rejectEarlyImports(program: string): void {
     `Every command would wait for ${
       early[0]
     }: take it by process.getBuiltinModule()`,
-  );
-}
-
-/**
- * Removes the import of `node:module` that the bundler puts first: it costs 10 to 20 ms
- * at every start, and the CommonJS packages inside need only built-ins.
- */
-export function withoutModuleImport(program: string): string {
-  const parts: [found: RegExp, replacement: string][] = [
-    [/^import \{ createRequire as (\w+) \} from "node:module";\n/m, ""],
-    [
-      /var __require = \w*createRequire\w*\(import\.meta\.url\);/i,
-      "var __require = (name) => process.getBuiltinModule(name);",
-    ],
-  ];
-  if (!parts.every(([found]) => found.test(program))) return program;
-  return parts.reduce(
-    (text, [found, replacement]) => text.replace(found, replacement),
-    program,
   );
 }

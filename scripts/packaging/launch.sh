@@ -25,7 +25,7 @@ fi
 # scripts/kq starts the source itself.
 [ -n "$kq_program" ] || return 0
 # Called through a link such as kafka-topics.sh, it runs that script.
-case ${0##*/} in kafka-* | zookeeper-* | zkServer*) set -- "${0##*/}" "$@" ;; esac
+case ${0##*/} in kafka-* | zookeeper-* | zkServer* | zkCli*) set -- "$0" "$@" ;; esac
 for kq_name in DENO_V8_FLAGS DENO_TOKIO_EVENT_INTERVAL DENO_NO_UPDATE_CHECK; do kq_save $kq_name; done
 # One set of V8 flags for all commands, because `deno compile` allows no more; build.ts reads this line. Little outlives a
 # request, so a small young generation is enough, and helper threads of the collector cost more than they save. The memory

@@ -57,6 +57,27 @@ export default function lazyLoader(
     Object.defineProperty(owner, field ?? name, { get: () => recordOf(id) });
   }
 
+  /** The ids of the modules in each evaluated file. */
+  const groups = new Map();
+  const moduleStarts = new Map();
+  // For core/platform/base/source_modules.ts.
+  globalThis.KQ_MODULES_OF = (file) => {
+    if (file !== import.meta.url && !groups.has(file)) return undefined;
+    if (!moduleStarts.has(file)) moduleStarts.set(file, readStarts(file));
+    return moduleStarts.get(file);
+  };
+
+  function readStarts(file) {
+    // The last record describes the program itself.
+    if (file === import.meta.url) return recordOf(starts.length - 2);
+    let line = 1;
+    return [...groups.get(file)].map(recordOf).map(([, text, path]) => {
+      const first = line;
+      line += text.split("\n").length - 1;
+      return [first, path];
+    });
+  }
+
   const loaded = new Set();
   const imports = new Map();
   return (ids, expression) => {
@@ -68,10 +89,10 @@ export default function lazyLoader(
         for (const need of needs) if (!loaded.has(need)) group.add(need);
         code += text;
       }
+      const file = `kq-modules-${groups.size}.js`;
+      groups.set(file, group);
       const [run, inner] = evaluate(
-        `${code};[() => ${expression}, (__kqCode) => eval(__kqCode)]\n//# sourceURL=kq-modules-${
-          ids[0]
-        }.js`,
+        `${code};[() => ${expression}, (__kqCode) => eval(__kqCode)]\n//# sourceURL=${file}`,
       );
       if (group.size > 0) evaluate = inner;
       for (const id of group) loaded.add(id);

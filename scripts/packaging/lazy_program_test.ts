@@ -1,12 +1,23 @@
-import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
+import {
+  deepStrictEqual,
+  match,
+  ok,
+  rejects,
+  strictEqual,
+} from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { bundle, run } from "./bundle.ts";
 import { lazyProgram, MODULES_FILE } from "./lazy_program.ts";
 
 const SOURCES = {
   "main.js": `
     import { commands } from "./table.js";
+    import { stackOf } from "${
+    fileURLToPath(import.meta.resolve("../../core/platform/base/logger.ts"))
+  }";
     for (const name of Deno.args) {
       if (name === "remove") Deno.removeSync(new URL("${MODULES_FILE}", import.meta.url));
+      else if (name === "trace") console.log(stackOf((await commands.a()).fail()));
       else console.log(String((await commands[name]()).default()));
     }`,
   "table.js": `export const commands = {
@@ -15,8 +26,9 @@ const SOURCES = {
   };`,
   "common.js": `export const common = ["in most commands"];`,
   "counter.ts":
-    `export let count = 0; export function add() { return ++count; }`,
-  "a.js": `import { add } from "./counter.ts"; export default () => add();`,
+    `export let count = 0; export function add() { return ++count; } export function error() { return new Error(); }`,
+  "a.js":
+    `import { add, error } from "./counter.ts"; export default () => add(); export const fail = () => error();`,
   "b.js":
     `import { count } from "./counter.ts"; export default () => ({ count }).count;`,
   "c.js":
@@ -60,6 +72,10 @@ for (const isOneFile of [false, true]) {
       strictEqual(
         await output(..."cde"),
         "rare\n  /** é */\n  in most commands\ntrue\na\u2028b",
+      );
+      match(
+        await output("trace"),
+        /counter\.ts, packaged line 5\)\n.*\/a\.js, packaged line \d+\)\n.*\/main\.js, packaged line 3$/m,
       );
       if (modules === null) return;
       ok(program.includes("in most commands") && !program.includes("rare"));

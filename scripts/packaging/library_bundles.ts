@@ -1,8 +1,9 @@
 // Builds the npm package's library: `kq` and `kq/testing` as ES modules and as CommonJS,
 // and their type declarations.
 
-import { bundle, run, withoutModuleImport } from "./bundle.ts";
+import { bundle, run } from "./bundle.ts";
 import { keepDeclarations } from "./declarations.ts";
+import { compilerPath } from "./locked_packages.ts";
 
 const ENTRIES = ["library", "testing"];
 
@@ -21,24 +22,22 @@ export async function buildLibrary(directory: string): Promise<void> {
       `${directory}/${name}.cjs`,
     ];
     await bundle(`${name}.ts`, esm);
-    await rewrite(esm, withoutModuleImport);
-    await bundle(`${name}.ts`, commonJs, ["--format", "cjs"]);
-    await rewrite(
+    rejectNewerCalls(esm);
+    await bundle(`${name}.ts`, commonJs, "cjs");
+    await Deno.writeTextFile(
       commonJs,
-      (text) =>
-        text.replaceAll(/\bimport_meta\d*\.url\b/g, MODULE_URL)
-          .replaceAll(BUILTIN_REQUIRE, "process.getBuiltinModule("),
+      Deno.readTextFileSync(commonJs).replaceAll(
+        /\bimport_meta\d*\.url\b/g,
+        MODULE_URL,
+      )
+        .replaceAll(BUILTIN_REQUIRE, "process.getBuiltinModule("),
     );
   }
   await buildDeclarations(directory);
 }
 
-async function rewrite(
-  path: string,
-  change: (text: string) => string,
-): Promise<void> {
-  const text = change(await Deno.readTextFile(path));
-  const newer = NOT_IN_NODE_20.exec(text);
+function rejectNewerCalls(path: string): void {
+  const newer = NOT_IN_NODE_20.exec(Deno.readTextFileSync(path));
   if (newer !== null) {
     throw new Error(
       `${path} calls ${
@@ -46,20 +45,21 @@ async function rewrite(
       }, which Node 20 lacks: see core/platform/base/older_runtimes.ts`,
     );
   }
-  await Deno.writeTextFile(path, text);
 }
 
 /** The declarations are CommonJS, because both module formats can import that. */
 async function buildDeclarations(directory: string): Promise<void> {
   const types = `${directory}/types`;
-  await run(Deno.execPath(), [
-    ...["transpile", "--quiet", "--declaration", "--outdir", types],
+  await run(compilerPath(), [
+    ...["--declaration", "--emitDeclarationOnly", "--noCheck", "--strict"],
+    ...["--ignoreConfig", "--singleThreaded", "--allowImportingTsExtensions"],
+    ...["--target", "esnext", "--module", "preserve", "--resolveJsonModule"],
+    ...["--rootDir", ".", "--outDir", types],
     ...ENTRIES.map((name) => `${name}.ts`),
   ]);
   await keepDeclarations(
     types,
     ENTRIES.map((name) => `${name}.d.ts`),
-    Deno.cwd(),
   );
   await Deno.writeTextFile(`${types}/package.json`, '{ "type": "commonjs" }\n');
   for (const name of ENTRIES) {

@@ -1,5 +1,7 @@
 // The logging interface used by every part of a server.
 
+import { withSourceModules } from "./source_modules.ts";
+
 import type { AuditEvent } from "./audit_event.ts";
 
 export type Level = "error" | "warn" | "info" | "debug";
@@ -30,5 +32,7 @@ export const STATUS: LineFacts = { level: "info", isBare: true };
 
 /** The stack trace of an unexpected error, for the log. */
 export function stackOf(error: unknown): string {
-  return error instanceof Error && error.stack ? error.stack : String(error);
+  return error instanceof Error && error.stack
+    ? withSourceModules(error.stack)
+    : String(error);
 }

@@ -1,5 +1,6 @@
 // Runs a command line and returns its exit code.
 
+import { stackOf } from "../../platform/base/logger.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import type { Host, Process } from "../../platform/host/host.ts";
 import type {
@@ -325,7 +326,7 @@ function report(
     printError(process, prefix + oneLine(error.message) + help);
   }
   if (argv.includes("--verbose") && error.stack !== undefined) {
-    printError(process, error.stack);
+    printError(process, stackOf(error));
   }
   return code;
 }

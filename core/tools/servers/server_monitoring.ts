@@ -1,10 +1,12 @@
 // The process-level inputs that brokers and coordinators need for monitoring.
 
 import { AUDIT_LOGGER } from "../../platform/base/audit.ts";
-import { type Logger, WARN } from "../../platform/base/logger.ts";
+import { ERROR, type Logger, WARN } from "../../platform/base/logger.ts";
 import { buildInfo } from "../cli/build_info.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { isJournal } from "../../platform/host/deno/journal.ts";
+import { isCompiled, watchCrashes } from "../../platform/host/deno/runtime.ts";
+import { ignoredVariables, isRequested } from "../cli/ignored_variables.ts";
 import { denoVitals } from "../../platform/host/deno/vitals.ts";
 import type { SendSpan } from "../../platform/host/spans.ts";
 import {
@@ -13,9 +15,13 @@ import {
 } from "../../platform/monitor/log_printer.ts";
 import type { Program } from "../../platform/monitor/process_mbeans.ts";
 
-/** Describes this process, and starts to log its stalls and slow disk calls. */
+/** Describes this process, and starts to log its stalls, slow disk calls and crashes. */
 export function thisProgram({ host, process, note }: ServerContext): Program {
   process.watchStalls?.((line) => note(line, WARN));
+  watchCrashes((stack) => note(`Uncaught error: ${stack}`, ERROR));
+  for (const line of ignoredVariables(process, "DENO_V8_FLAGS", "OTEL_DENO")) {
+    note(line, WARN);
+  }
   return {
     ...buildInfo(),
     startedMs: host.clock.wallMs(),
@@ -74,7 +80,7 @@ export function inheritedJmxPort(
 export async function spanSender(
   { process }: CommandContext,
 ): Promise<SendSpan | undefined> {
-  if (!/^(true|1)$/i.test(process.env("OTEL_DENO") ?? "")) return undefined;
+  if (!isRequested(process, "OTEL_DENO") || isCompiled()) return undefined;
   const { denoSpans } = await import("../../platform/host/deno/spans.ts");
   return denoSpans(buildInfo().version);
 }

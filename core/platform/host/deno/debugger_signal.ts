@@ -1,6 +1,7 @@
 // Keeps SIGUSR1 from opening the runtime's debugger, through which any local user could run
 // code as this process. Deno has no option for that. It starts to listen for the signal
-// after half a second, and installs its handler for a signal only once.
+// after half a second, and installs its handler for a signal only once. A compiled
+// executable has no debugger, and would die of the signal.
 
 import { discardSignal } from "../linux/posix.ts";
 import { addSignalListener, onHandover } from "./signals.ts";
@@ -16,6 +17,7 @@ export function disableDebuggerSignal(): void {
   const restore = discardSignal(Deno.build.os === "darwin" ? 30 : 10);
   onHandover("SIGUSR1", () => {
     addSignalListener("SIGUSR1", () => {
+      if (Deno.build.standalone) return;
       for (const delayMs of CLOSE_DELAYS_MS) {
         Deno.unrefTimer(setTimeout(closeDebugger, delayMs));
       }
