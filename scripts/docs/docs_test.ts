@@ -13,6 +13,7 @@ const pages = new Map([
   ...manual,
   ...[
     ...GENERATED,
+    "CHANGELOG.md",
     "CONTRIBUTING.md",
     "SECURITY.md",
     "core/log/README.md",

@@ -73,13 +73,14 @@ async function putShared(share: string, date: Date): Promise<void> {
       Deno.readFileSync(`deploy/monitoring/${name}`),
     );
   }
+  put(`${share}/doc/kq/CHANGELOG.md`, Deno.readFileSync("CHANGELOG.md"));
   for (const path of filesOf("docs")) {
     put(path.replace("docs", `${share}/doc/kq`), Deno.readFileSync(path));
   }
   putPacked(
     "doc/kq/changelog",
     `kq (${VERSION}) unstable; urgency=medium\n\n` +
-      "  * What differs from earlier versions is in operate/upgrading.md.\n\n" +
+      "  * What differs from earlier versions is in CHANGELOG.md and operate/upgrading.md.\n\n" +
       ` -- ${MAINTAINER}  ${date.toUTCString().replace("GMT", "+0000")}\n`,
   );
   put(`${share}/bash-completion/completions/kq`, SCRIPTS.bash);
