@@ -33,7 +33,9 @@ import { type ClusterWait, ClusterWaits } from "./cluster_waits.ts";
 import {
   asError,
   ClusterUnreachableError,
+  errorOfCode,
   isNetworkFailure,
+  isTransient,
 } from "./client_error.ts";
 import { type ClientSettings } from "./client_settings.ts";
 import {
@@ -52,6 +54,7 @@ import {
   metadataResponseOf,
 } from "./metadata_call.ts";
 import { HostError } from "../platform/host/host.ts";
+import { UnexpectedErrors } from "./unexpected_errors.ts";
 
 export const METADATA = exchange(metadataRequest, metadataResponse);
 
@@ -82,6 +85,7 @@ export class Cluster {
   readonly #bootstrap: readonly Address[];
   /** What calls are waiting for, except calls that inherently wait for other clients. */
   readonly waits: ClusterWaits;
+  readonly #unexpected: UnexpectedErrors;
   #metadata: ClusterMetadata = EMPTY_METADATA;
   #lastFailure: Error | null = null;
   #isClosed = false;
@@ -90,6 +94,7 @@ export class Cluster {
     this.host = host;
     this.settings = settings;
     this.#pool = new BrokerPool(host, settings);
+    this.#unexpected = new UnexpectedErrors(host);
     this.waits = new ClusterWaits(host.clock);
     this.#bootstrap = shuffled(settings.bootstrap, host.random);
   }
@@ -361,8 +366,10 @@ export class Cluster {
       ...options,
       // Apache Kafka responds like this just after its start, and reports every topic as
       // missing.
-      isTooEarly: ({ brokers }) => brokers.length === 0,
+      isTooEarly: ({ brokers, errorCode }) =>
+        brokers.length === 0 && !isFinal(errorCode),
     });
+    if (isFinal(reply.errorCode)) throw KafkaError.ofCode(reply.errorCode);
     const response = metadataResponseOf(query, version, reply);
     this.#metadata = mergeMetadata(
       this.#metadata,
@@ -420,10 +427,12 @@ export class Cluster {
     const send = (made: InferInput<Q>) => {
       const leftMs = options.deadlineMs - this.host.clock.monotonicMs();
       const timeoutMs = options.timeoutMs ?? this.settings.requestTimeoutMs;
-      return connection.send(api, made, {
+      const response = connection.send(api, made, {
         versionMax: options.versionMax,
         timeoutMs: Math.max(Math.min(timeoutMs, leftMs), 1),
       });
+      this.#unexpected.watch(api.name, connection.address, made, response);
+      return response;
     };
     if (typeof request !== "function") return send(request);
     const made = request(version, connection);
@@ -435,6 +444,13 @@ const NOT_CONTROLLER_CODE = 41;
 
 /** How long a call to any broker first waits for a connection before it tries the next broker. */
 const NEXT_BROKER_MS = 2000;
+
+/** Whether the error of a whole Metadata response ends the call. Otherwise the next address is tried. */
+function isFinal(code: number): boolean {
+  const error = errorOfCode(code);
+  return error !== null && !isTransient(error) &&
+    error.errorName !== "REBOOTSTRAP_REQUIRED";
+}
 
 function shuffled<T>(items: readonly T[], random: () => number): T[] {
   const copy = [...items];

@@ -54,6 +54,7 @@ import {
 } from "./group/sticky_assignor.ts";
 import { TransactionalTopics } from "./group/transactional_topics.ts";
 import { type ClientMetric, clientMetrics } from "./client_metrics.ts";
+import { DeniedTopics } from "./group/denied_topics.ts";
 
 export type { CommittedOffset, OffsetToCommit } from "./group/group_offsets.ts";
 // A released export.
@@ -154,6 +155,8 @@ export class GroupConsumer extends Consumer {
   readonly #starts: StartOffsets;
   readonly #topicIdOf: TopicIdLookup = (entry) => this.topicIdOf(entry);
   #subscription: GroupSubscription | null = null;
+  /** `null` for a pattern, which matches only the topics that the user may see. */
+  #denied: DeniedTopics | null = null;
   /** The subscription, until the first poll after it. */
   #unread: SubscribedTopics = [];
   #listener: RebalanceListener = {};
@@ -257,6 +260,12 @@ export class GroupConsumer extends Consumer {
       excludesInternal: this.#settings.excludesInternal,
       onChange: () => this.#member.requestJoin(),
     });
+    this.#denied = wanted instanceof RegExp ? null : new DeniedTopics({
+      cluster: this.cluster,
+      topics: this.#subscription.topics,
+      throws: this.#settings.throwsOnDeniedTopic,
+      onProblem: () => this.#interrupt(),
+    });
     this.#member.requestJoin();
   }
 
@@ -269,6 +278,7 @@ export class GroupConsumer extends Consumer {
   async unsubscribe(): Promise<void> {
     await this.#end(this.cluster.deadline());
     this.#subscription = null;
+    this.#denied = null;
     this.#unread = [];
     super.assign([]);
   }
@@ -289,7 +299,8 @@ export class GroupConsumer extends Consumer {
    * As `Consumer.poll`. Rebalances also run within it. The records of the previous poll now
    * count as processed.
    *
-   * @throws {KafkaError} Also if this consumer cannot join the group.
+   * @throws {KafkaError} Also if this consumer cannot join the group, or, with
+   * `throw.on.denied.topic`, if a subscribed topic is denied.
    */
   override async poll(timeoutMs: number): Promise<RecordChunk[]> {
     const deadlineMs = this.cluster.deadline(timeoutMs);
@@ -301,10 +312,15 @@ export class GroupConsumer extends Consumer {
       const failure = this.#member.takeFailure();
       if (failure !== null) throw failure;
       this.#autoCommits.throwIfPermanent();
+      this.#denied?.check(
+        this.#settings.protocol === "classic" && this.generationId >= 0 &&
+          this.cluster.settings.allowAutoTopicCreation,
+      );
       await this.#rebalance();
       this.#commitWhenDue();
       const untilMs = Math.min(
         deadlineMs,
+        this.#denied?.dueMs ?? Infinity,
         this.#settings.commitsItself ? this.#commitAtMs : Infinity,
       );
       const chunks = this.#isInterrupted

@@ -10,6 +10,7 @@ import type { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { metadataResponse } from "../platform/wire/kafka/messages/metadata.ts";
 import type { Infer } from "../platform/wire/kafka/schema.ts";
 import { errorOfCode } from "./client_error.ts";
+import { isUnexpected } from "./unexpected_errors.ts";
 
 /** The topic id used with brokers that have no topic ids. */
 export const NO_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAA";
@@ -167,7 +168,11 @@ function topicMetadata(topic: TopicResponse): TopicMetadata {
     topicId: topic.topicId,
     isInternal: topic.isInternal,
     partitions,
-    error: errorOfCode(topic.errorCode),
+    // Clients would wait forever for the leader of such a partition.
+    error: errorOfCode(topic.errorCode) ??
+      partitions.find(({ error }) => error && isUnexpected(error.code))
+        ?.error ??
+      null,
   };
 }
 

@@ -20,6 +20,8 @@ import type {
   TopicMetadata,
   TopicPartition,
 } from "./metadata.ts";
+import { MINUTE_MS } from "../platform/base/units.ts";
+import { reportError } from "./unexpected_errors.ts";
 
 export interface TopicWatchOptions {
   /** Called after each refresh, whether it succeeded or failed. */
@@ -53,6 +55,7 @@ export class TopicWatch {
   #unreported: Error | null = null;
   #lastAttemptMs = -Infinity;
   #lastSuccessMs = -Infinity;
+  #warnAtMs = -Infinity;
   #cancelTimer: (() => void) | null = null;
   #isClosed = false;
 
@@ -128,6 +131,9 @@ export class TopicWatch {
   /** The error for a topic that did not appear in time. */
   missing(name: string, waitedMs: number): Error {
     if (this.#failure instanceof ClusterUnreachableError) return this.#failure;
+    if (this.#failure instanceof KafkaError && !isTransient(this.#failure)) {
+      return this.#failure;
+    }
     if (this.#cluster.metadata.nodes.size === 0) {
       const addresses = this.#cluster.settings.bootstrap.map(formatAddress);
       const cause = this.#failure ?? this.#cluster.lastFailure;
@@ -188,8 +194,21 @@ export class TopicWatch {
 
   #refreshSoon(): void {
     this.#isWanted = false;
-    // A failure is reported through onRefresh and retried.
-    this.#fetch(this.#cluster.deadline()).catch(() => {});
+    this.#fetch(this.#cluster.deadline()).catch((error) => this.#warnOf(error));
+  }
+
+  /** A refresh is retried even after a permanent failure, such as a wrong password. */
+  #warnOf(error: Error): void {
+    const isThrownToCaller = this.#awaited.length > 0;
+    if (
+      isTransient(error) || isThrownToCaller || this.#isClosed ||
+      this.#nowMs() < this.#warnAtMs
+    ) return;
+    this.#warnAtMs = this.#nowMs() + MINUTE_MS;
+    reportError(
+      this.#cluster.host,
+      `Cannot fetch metadata, and will retry: ${error.message}`,
+    );
   }
 
   /** Joins the request in progress if there is one. */

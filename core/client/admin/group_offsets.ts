@@ -58,16 +58,17 @@ export async function listGroupOffsets(
   });
 }
 
-/** An offset that is not stable yet causes a retry for its whole group. */
+/** An offset that is not stable yet, or that the broker failed to read, causes a retry for its whole group. */
 function failedAsOne(
   result: CoordinatorResult<CommittedOffset[]>,
 ): CoordinatorResult<CommittedOffset[]> {
-  const unstable = result.value.find(({ error }) =>
-    error?.errorName === "UNSTABLE_OFFSET_COMMIT"
+  const failed = result.value.find(({ error }) =>
+    error?.errorName === "UNSTABLE_OFFSET_COMMIT" ||
+    error?.errorName === "UNKNOWN_SERVER_ERROR"
   );
-  return unstable === undefined
+  return failed === undefined
     ? result
-    : { ...result, errorCode: unstable.error!.code };
+    : { ...result, errorCode: failed.error!.code };
 }
 
 /**

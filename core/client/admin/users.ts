@@ -46,8 +46,11 @@ export async function listUsers(
   options: CallOptions,
 ): Promise<ScramUser[]> {
   const response = await cluster.callAny(DESCRIBE, { users: null }, options);
-  const rejection = errorOfCode(response.errorCode, response.errorMessage);
-  if (rejection !== null) throw rejection;
+  for (const { errorCode, errorMessage } of [response, ...response.results]) {
+    const error = errorOfCode(errorCode, errorMessage);
+    // That user was deleted meanwhile.
+    if (error !== null && error.errorName !== "RESOURCE_NOT_FOUND") throw error;
+  }
   return response.results.map(({ user, credentialInfos }) => ({
     name: user,
     credentials: credentialInfos.flatMap(({ mechanism, iterations }) =>

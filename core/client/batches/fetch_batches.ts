@@ -145,10 +145,16 @@ async function fetchOnce(
   }, limits);
   const deadlineMs = cluster.deadline();
   const ask = async (nodeId: number) => {
-    const { responses } = await cluster.callNode(nodeId, FETCH, request, {
-      deadlineMs,
-      versionMax: NAMES_VERSION_MAX,
-    });
+    const { errorCode, responses } = await cluster.callNode(
+      nodeId,
+      FETCH,
+      request,
+      {
+        deadlineMs,
+        versionMax: NAMES_VERSION_MAX,
+      },
+    );
+    if (errorCode !== 0) throw KafkaError.ofCode(errorCode);
     return responses.flatMap((each) => each.partitions)
       .map((value) => ({
         topic,

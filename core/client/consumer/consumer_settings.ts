@@ -82,6 +82,8 @@ export interface GroupSettings {
   readonly assignors: readonly string[];
   /** Whether patterns leave internal topics out. */
   readonly excludesInternal: boolean;
+  /** Whether `poll` throws for a denied topic, in place of a warning. */
+  readonly throwsOnDeniedTopic: boolean;
 }
 
 /**
@@ -152,6 +154,7 @@ function groupSettings(
     commitsStart: values["auto.offset.reset"] === "latest",
     assignors: values["partition.assignment.strategy"],
     excludesInternal: values["exclude.internal.topics"],
+    throwsOnDeniedTopic: values["throw.on.denied.topic"],
   };
 }
 

@@ -36,6 +36,7 @@ import {
 } from "./consumer_protocol.ts";
 import type { AssignmentOutcome } from "./membership.ts";
 import type { TopicPartition } from "../metadata.ts";
+import { stateOfTopic } from "../topic_watch.ts";
 
 const JOIN_GROUP = exchange(joinGroupRequest, joinGroupResponse);
 const SYNC_GROUP = exchange(syncGroupRequest, syncGroupResponse);
@@ -217,8 +218,20 @@ async function lookAt(
   cluster: Cluster,
   joined: JoinGroupResponse,
 ): Promise<Partitions> {
-  const topics = new Set(membersOf(joined).flatMap(({ topics }) => topics));
-  return await partitionsOf(cluster, [...topics]);
+  const members = membersOf(joined);
+  const topics = new Set(members.flatMap(({ topics }) => topics));
+  const found = await partitionsOf(cluster, [...topics]);
+  // `DeniedTopics` reports the leader's own topics.
+  const own = members.find(({ memberId }) => memberId === joined.memberId)
+    ?.topics;
+  for (const topic of topics) {
+    const state = stateOfTopic(cluster.metadata.topics.get(topic));
+    if (typeof state === "string" || own?.includes(topic)) continue;
+    cluster.host.warn?.(
+      `This consumer leads its group, and cannot assign topic ${topic} to the other members: ${state.message}`,
+    );
+  }
+  return found;
 }
 
 /** The partition counts of topics; 0 for missing ones. */

@@ -49,6 +49,7 @@ const OWN_DEFAULTS: { readonly [key: string]: string } = {
 // Kafka 3.9 has four of them (its authorizer's two, group.consumer.migration.policy, log.initial.task.delay.ms) and does not show them. The others are kq's own, or librdkafka's.
 const NOT_SHOWN_THERE = [
   "allow.everyone.if.no.acl.found",
+  "throw.on.denied.topic",
   "cluster.id",
   "controller.quorum.auto.join.enable",
   "controller.fast.failover.enable",

@@ -384,6 +384,8 @@ export interface ClientHost {
   readonly kerberos?: KerberosLoader;
   /** Reports a problem that no call of the application can receive. */
   warn?(line: string): void;
+  /** Replaces `warn` for an unexpected error code. `isEssential`: a result may lack items because of it. */
+  onUnexpectedError?(line: string, isEssential: boolean): void;
 }
 
 /** Everything a node is given; nothing in core/ reaches past it. */

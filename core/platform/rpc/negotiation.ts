@@ -7,7 +7,7 @@
 // Source: KIP-35, KIP-511.
 
 import { VERSION } from "../base/version.ts";
-import { KafkaError } from "../wire/kafka/errors.ts";
+import { errorByCode, KafkaError } from "../wire/kafka/errors.ts";
 import {
   apiVersionsRequest,
   apiVersionsResponse,
@@ -77,7 +77,9 @@ export async function negotiate(
   if (response.errorCode !== 0) {
     throw KafkaError.ofCode(
       response.errorCode,
-      `${connection.address} refused ApiVersions`,
+      `${connection.address} rejected ApiVersions with ${
+        errorByCode(response.errorCode).name
+      }`,
     );
   }
   const ranges = new Map<number, ApiRange>();

@@ -4,7 +4,11 @@ import { concatBytes } from "../../platform/base/bytes.ts";
 import { decodeText, EncodingError } from "../../platform/base/decode_text.ts";
 import { HostError, type Pipe } from "../../platform/host/host.ts";
 import type { CommandContext } from "./command.ts";
-import { readWholeFile, WHOLE_FILE_BYTES_MAX } from "./read_whole_file.ts";
+import {
+  pipeContents,
+  readWholeFile,
+  WHOLE_FILE_BYTES_MAX,
+} from "./read_whole_file.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
 import type { Provisions } from "../../platform/config/providers.ts";
 import { ExitCode } from "./exit_code.ts";
@@ -72,7 +76,10 @@ export async function readFileOrPipe(
   const pipe = context.process.openPipe?.(path);
   if (!pipe) return readNamedFile(context, path);
   try {
-    return await readToEnd(context, pipe.read, path);
+    const bytes = pipeContents.get(path) ??
+      await readToEnd(context, pipe.read, path);
+    pipeContents.set(path, bytes);
+    return bytes;
   } finally {
     pipe.close();
   }

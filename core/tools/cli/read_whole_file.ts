@@ -9,7 +9,7 @@ export const WHOLE_FILE_BYTES_MAX = 256 * 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
 /** A pipe can be read only once, but a command may need its client file for several clients. */
-const pipeContents = new Map<string, Uint8Array>();
+export const pipeContents: Map<string, Uint8Array> = new Map();
 
 /**
  * Reads until end of file, because a pipe does not report its size.
@@ -29,7 +29,9 @@ export function readWholeFile(host: Host, path: string): Uint8Array {
       if (count === 0) break;
       chunks.push(chunk.subarray(0, count));
       position += count;
-      if (position > WHOLE_FILE_BYTES_MAX) {
+      const isKnownTooLarge = position === CHUNK_BYTES &&
+        (host.disk.stat(path)?.sizeBytes ?? 0) > WHOLE_FILE_BYTES_MAX;
+      if (isKnownTooLarge || position > WHOLE_FILE_BYTES_MAX) {
         throw new HostError(
           "other",
           `Cannot take "${path}": more than ${WHOLE_FILE_BYTES_MAX} bytes`,

@@ -195,7 +195,13 @@ async function runCommand(
   let isIncomplete = false;
   const lastNotes: string[] = [];
   const context: CommandContext = {
-    host,
+    host: {
+      ...host,
+      onUnexpectedError: (line, isEssential) =>
+        isEssential && !command.isServer
+          ? context.incomplete(line)
+          : note(`warning: ${line}`),
+    },
     process,
     table,
     out,

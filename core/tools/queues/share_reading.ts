@@ -4,7 +4,11 @@ import type { CommandContext } from "../cli/command.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { Admin, ConfigResourceType } from "../../client/admin.ts";
 import { settingOnBroker } from "../../client/admin/configs.ts";
-import { asError, isRetriable } from "../../client/client_error.ts";
+import {
+  asError,
+  isRetriable,
+  isTransient,
+} from "../../client/client_error.ts";
 import {
   createShareConsumer,
   type ShareConsumer,
@@ -181,6 +185,9 @@ export class ShareReader {
     if (isRetriable(error)) return false;
     if (error !== null) throw error;
     const own = value!.filter(({ topic }) => topics.includes(topic));
+    for (const { error } of own) {
+      if (error !== null && !isTransient(error)) throw error;
+    }
     const lag = own.reduce((sum, { lag }) => sum + Math.max(0, lag ?? 0), 0);
     if (lag > 0 && quietMs >= REPORT_LAG_MS && !this.#hasReportedLag) {
       this.#hasReportedLag = true;

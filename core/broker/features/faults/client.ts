@@ -1,7 +1,7 @@
 // The client side of fault injection, for `kq fault` and the test cluster.
 
 import type { Admin } from "../../../client/admin.ts";
-import { errorOfCode } from "../../../client/client_error.ts";
+import { errorOfCode, isTransient } from "../../../client/client_error.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import { exchange } from "../../../platform/rpc/exchange.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -110,7 +110,13 @@ export async function moveLeader(
   const { clock } = admin.cluster.host;
   const deadlineMs = admin.cluster.deadline();
   while (clock.monotonicMs() < deadlineMs) {
-    await admin.electLeaders("preferred", [{ topic, partition }]);
+    const results = await admin.electLeaders("preferred", [{
+      topic,
+      partition,
+    }]);
+    for (const { error } of results) {
+      if (error !== null && !isTransient(error)) throw error;
+    }
     if ((await describe()).leader === target) return target;
     await sleep(clock, BUSY_BACKOFF_MS);
   }

@@ -382,6 +382,13 @@ export const consumerConfig = configTable({
     doc:
       "Time without heartbeats after which a member is removed from its group.",
   },
+  "throw.on.denied.topic": {
+    type: "boolean",
+    default: false,
+    importance: "medium",
+    doc:
+      "Whether a group consumer throws if a subscribed topic is denied; otherwise it warns every minute, and waits for the permission.",
+  },
   "value.deserializer": unused("class", null, "high"),
 });
 

@@ -34,7 +34,10 @@ export class Clients {
 
   constructor(parts: ClientsParts, assignor: GroupAssignor) {
     const { host, settings, instance, memberName } = parts;
-    const consumer = new Map(settings.consumer);
+    const consumer = new Map(settings.consumer).set(
+      "throw.on.denied.topic",
+      "true",
+    );
     if (memberName !== null) consumer.set("group.instance.id", memberName);
     const producer = new Map(settings.producer);
     if (settings.isExactlyOnce) {

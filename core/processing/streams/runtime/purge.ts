@@ -8,6 +8,7 @@ import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
 import { partitionKey } from "../../../client/metadata.ts";
 import { internalTopicName, type TopologyPlan } from "../topology/plan.ts";
 import type { StreamsSettings } from "./settings.ts";
+import { isTransient } from "../../../client/client_error.ts";
 
 export class Purge {
   readonly #admin: Admin;
@@ -15,6 +16,7 @@ export class Purge {
   readonly #intervalMs: number;
   readonly #done = new Map<string, OffsetToCommit>();
   #dueMs = 0;
+  #hasWarned = false;
 
   constructor(admin: Admin, plan: TopologyPlan, settings: StreamsSettings) {
     this.#admin = admin;
@@ -41,7 +43,16 @@ export class Purge {
       beforeOffset: place.offset,
     }));
     this.#done.clear();
-    this.#admin.deleteRecords(places).catch(() => {
+    this.#admin.deleteRecords(places).then((results) => {
+      const failed = results.find(({ error }) => error && !isTransient(error));
+      if (failed === undefined || this.#hasWarned) return;
+      this.#hasWarned = true;
+      this.#admin.cluster.host.warn?.(
+        `Cannot delete the processed records of ${failed.topic}, so the topic keeps growing: ${
+          failed.error!.message
+        }`,
+      );
+    }, () => {
       // The next purge deletes them too.
     });
   }

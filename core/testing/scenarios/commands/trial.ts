@@ -79,7 +79,7 @@ export async function prepareCases(
   return prepared.sort((a, b) => Number(isChanging(a)) - Number(isChanging(b)));
 }
 
-function isChanging({ line, effect }: CommandCase): boolean {
+export function isChanging({ line, effect }: CommandCase): boolean {
   return effect !== undefined || ownTopic(line) !== undefined ||
     /own-g/.test(line);
 }
@@ -310,7 +310,11 @@ export async function effectOf(
   return `${exitCode} ${comparable(stdout)}`;
 }
 
-function comparable(stdout: string, varies: readonly string[] = []): string {
+/** The output, without what may differ between runs. */
+export function comparable(
+  stdout: string,
+  varies: readonly string[] = [],
+): string {
   if (varies.includes("*")) return "";
   try {
     return JSON.stringify(

@@ -54,6 +54,7 @@ import { partitionCounts } from "../../../../client/group/group_join.ts";
 import { MixedVersions } from "./mixed_versions.ts";
 import { topicsToRead, topicsToWrite } from "./subscription.ts";
 import { matchesWhole } from "../../topology/topic_pattern.ts";
+import { topicsError } from "../../../../client/group/denied_topics.ts";
 
 /** An instance's assignment. */
 export interface GivenWork {
@@ -121,9 +122,7 @@ export class StreamsAssignor implements GroupAssignor {
           matchesWhole(wanted, name)
         )
         : wanted;
-      const { internalTopics } = planWork(
-        plan,
-        applicationId,
+      const { internalTopics } = this.#planWork(
         await partitionCounts(cluster, inputs),
       );
       await createTopics(
@@ -207,12 +206,29 @@ export class StreamsAssignor implements GroupAssignor {
     });
   }
 
+  /** A denied topic has no partitions, like a missing one. */
+  #planWork(counts: ReadonlyMap<string, number>): ReturnType<typeof planWork> {
+    const { plan, settings, admin } = this.#parts;
+    try {
+      return planWork(plan, settings.applicationId, counts);
+    } catch (error) {
+      if (!(error instanceof TopicsError)) throw error;
+      const denial = topicsError(
+        admin().cluster.metadata.topics,
+        error.missing,
+      );
+      throw denial === null
+        ? error
+        : new TopicsError(denial.message, error.missing);
+    }
+  }
+
   async #share(
     task: AssignmentTask,
     members: readonly StreamsMember[],
   ): Promise<AssignmentPlan> {
-    const { plan, settings, wallMs } = this.#parts;
-    const work = planWork(plan, settings.applicationId, task.partitionCounts);
+    const { settings, wallMs } = this.#parts;
+    const work = this.#planWork(task.partitionCounts);
     const made = await this.#ensureTopics(work);
     const parties = partiesOf(members);
     const placement = placeTasks(
