@@ -1,5 +1,6 @@
 // The checks around every use of a partition's log.
 
+import { HostError } from "../platform/host/host.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";
@@ -33,8 +34,17 @@ export class LogGuard {
     try {
       return this.#directory.guard(run);
     } catch (error) {
-      if (!(error instanceof CorruptFileError)) throw error;
-      throw new KafkaError("CORRUPT_MESSAGE", error.message);
+      throw this.toKafkaError(error);
     }
+  }
+
+  /** The error to report for a failed use of the disk. An I/O error takes the directory offline. */
+  toKafkaError(error: unknown): unknown {
+    if (error instanceof HostError) {
+      return this.#directory.toStorageError(error);
+    }
+    return error instanceof CorruptFileError
+      ? new KafkaError("CORRUPT_MESSAGE", error.message)
+      : error;
   }
 }

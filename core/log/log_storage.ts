@@ -440,6 +440,11 @@ export class LogStorage {
     return producers.snapshot();
   }
 
+  /** Adds the producer snapshot for an offset inside the log. The next flush writes it. */
+  addProducerSnapshot(offset: number, producers: ProducerSnapshot): void {
+    this.#snapshots.insert(offset, producers);
+  }
+
   /** Durably writes a producer snapshot beyond the log end offset, and loads it for `restartAt`. */
   async saveProducers(
     offset: number,
@@ -498,18 +503,23 @@ export class LogStorage {
    *
    * @param first The first of the segments to replace.
    */
-  createCleaned(first: Segment): Segment {
+  createCleaned(
+    first: Segment,
+    baseOffset: number = first.baseOffset,
+  ): Segment {
     const { host, pool } = this.#environment;
     const cleaned = Segment.create({
       ...newSegmentOptions(host, pool, {
         place: this.place,
         config: this.config,
-        baseOffset: first.baseOffset,
+        baseOffset,
       }),
       suffix: CLEANED_SUFFIX,
     });
     // It replaces the file of the old one, if only with an empty file.
-    if (first.transactions.file.exists()) cleaned.transactions.file.create();
+    if (baseOffset === first.baseOffset && first.transactions.file.exists()) {
+      cleaned.transactions.file.create();
+    }
     return cleaned;
   }
 
@@ -546,6 +556,22 @@ export class LogStorage {
       else removeReplaced();
       cleaned.changeSuffix(SWAP_SUFFIX, "");
     });
+    this.#wasWritten = true;
+  }
+
+  /**
+   * Replaces the first segment with a copy of its later batches. The checkpoint must have a log
+   * start offset inside the copy.
+   *
+   * @param copy Synced, with names that end with `.cleaned`.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
+   */
+  replaceFirstSegment(copy: Segment): void {
+    this.#environment.directory.guardWhole(() =>
+      copy.changeSuffix(CLEANED_SUFFIX, "")
+    );
+    this.segments.insertAfterFirst(copy);
+    this.deleteSegmentsBelow(copy.baseOffset);
     this.#wasWritten = true;
   }
 

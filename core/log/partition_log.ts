@@ -40,6 +40,7 @@ import {
   type DeletedSegments,
   deleteOldSegments,
 } from "./retention/expired_segments.ts";
+import { LogTrimmer } from "./retention/log_trimmer.ts";
 import { judgeAppend } from "./validate_append.ts";
 import { partitionName } from "./partition_files.ts";
 import {
@@ -82,6 +83,7 @@ export class PartitionLog {
   readonly remote: RemotePart;
   readonly lookups: LogLookups;
   readonly compaction: LogCompaction;
+  readonly trimmer: LogTrimmer;
   readonly integrity: LogIntegrity;
   readonly #environment: LogEnvironment;
   readonly #guard: LogGuard;
@@ -102,6 +104,12 @@ export class PartitionLog {
     this.#guard = new LogGuard(this.name, this.#storage, environment.directory);
     this.lookups = new LogLookups(this, this.#guard, environment.host.clock);
     this.compaction = new LogCompaction(
+      this,
+      this.#storage,
+      environment,
+      this.#guard,
+    );
+    this.trimmer = new LogTrimmer(
       this,
       this.#storage,
       environment,
@@ -272,6 +280,13 @@ export class PartitionLog {
     return nowMs - (this.leaderClock?.() ?? nowMs) > CLOCK_LEAD_MAX_MS;
   }
 
+  /** The time by which records expire: on a follower, no later than on its leader. */
+  retentionTimeMs(nowMs: number): number {
+    return this.leaderClock === null
+      ? nowMs
+      : Math.min(nowMs, this.leaderClock() ?? 0);
+  }
+
   updateConfig(config: TopicConfig): void {
     this.#storage.config = config;
   }
@@ -341,7 +356,7 @@ export class PartitionLog {
     if (needsFlush) this.#storage.requestFlush();
     this.integrity.appended();
     // The append does not wait for this flush. After a transient error, the next one retries it.
-    void this.flushTruncation();
+    if (this.hasUnflushedTruncation) void this.flush();
     freeSpace?.appended(prepared.bytes.length);
     const isStamped = origin !== "replica" &&
       this.config["message.timestamp.type"] === "LogAppendTime";
@@ -510,9 +525,9 @@ export class PartitionLog {
       : null;
   }
 
-  /** Flushes if the log was truncated to a lower offset since its last flush; otherwise returns `null`. */
-  flushTruncation(): Promise<void> | null {
-    return this.#storage.isFlushRequired ? this.flush() : null;
+  /** Whether the log was truncated to a lower offset since its last flush. */
+  get hasUnflushedTruncation(): boolean {
+    return this.#storage.isFlushRequired;
   }
 
   /**
@@ -529,9 +544,7 @@ export class PartitionLog {
       deleteOldSegments(
         this,
         this.#storage,
-        this.leaderClock === null
-          ? nowMs
-          : Math.min(nowMs, this.leaderClock() ?? 0),
+        this.retentionTimeMs(nowMs),
         (offset) => this.#moveStart(offset),
       )
     );
@@ -541,7 +554,7 @@ export class PartitionLog {
    * Drops the records from an offset on, as `truncateTo` does, after durably lowering the
    * recovery point: otherwise a power failure could tear the next append in a range that
    * startup treats as synced, which it would report as corruption. Nothing may be
-   * appended until this resolves. `flushTruncation` makes it durable.
+   * appended until this resolves. `flush` makes it durable.
    *
    * @param isWanted Checked again just before the truncation: if false, nothing is
    * dropped.

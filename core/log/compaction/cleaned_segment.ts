@@ -98,7 +98,7 @@ export class CleanedSegment {
 }
 
 /** @throws {RangeError} If the segment's indexes cannot address the batches. */
-function appendBatches(
+export function appendBatches(
   segment: Segment,
   bytes: Uint8Array,
   config: SegmentConfig,

@@ -8,7 +8,7 @@
 // the limit has been appended. An append itself only increments a counter.
 
 import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
-import { KIB, MIB } from "../../platform/base/units.ts";
+import { KIB, MIB, MINUTE_MS } from "../../platform/base/units.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -29,12 +29,16 @@ const EXHAUSTED_BYTES = 4096;
 const WORK_BYTES_MIN = 32 * KIB;
 /** One step of compaction may write this share of the free space. */
 const WORK_SHARE = 3 / 4;
-/** A compacted segment of this share of the reserve can be rewritten in the half that replication leaves. */
+/**
+ * Limits a compacted segment to this share of `log.dirs.min.free.bytes`. Replication may use half
+ * of that reserve, and the cleaner's copy of a segment must fit into the other half.
+ */
 const SEGMENT_SHARE = 1 / 3;
-/** About a minute. */
+/** After a write has failed for lack of space, the disk counts as nearly full for this many checks: about a minute. */
 const CAUTIOUS_LOOKS = 60;
 /** Batches that were in flight behind a rejected one arrive within this time. */
 const IN_FLIGHT_MS = 5000;
+const NEARLY_FULL_MS = 10 * MINUTE_MS;
 
 interface DiskSpaceOptions {
   readonly host: Host;
@@ -72,6 +76,16 @@ export function freeBytesToRewrite(sizeBytes: number): number {
   return Math.ceil(sizeBytes / WORK_SHARE);
 }
 
+function workSpaceOf({ freeBytes, limitBytes }: Measurement): WorkSpace {
+  // The reserve is used only if clients have all but reached it.
+  const aboveBytes = freeBytes - limitBytes;
+  const usableBytes = aboveBytes > limitBytes * MARGIN ? aboveBytes : freeBytes;
+  return {
+    preferredBytes: Math.max(WORK_BYTES_MIN, usableBytes / 2),
+    maxBytes: freeBytes * WORK_SHARE,
+  };
+}
+
 /** The free space of one directory. */
 export class FreeSpace {
   readonly removals: DelayedRemovals;
@@ -85,6 +99,8 @@ export class FreeSpace {
   /** The size of a fetch that has not fit yet; 0 if there is none. */
   #waitingBytes = 0;
   #cautiousLooks = 0;
+  /** When a check last found that the disk may fill up. */
+  #nearlyFullMs = -Infinity;
   #rejectedMs = -Infinity;
   #compactedSegmentBytes = Infinity;
   /** Appended bytes after which to check again. */
@@ -141,6 +157,12 @@ export class FreeSpace {
     return this.#isTight || this.#cautiousLooks > 0;
   }
 
+  /** As `mayFillUp`, but it lasts, so that a purge frees all its partitions and not only the first. */
+  get wasNearlyFull(): boolean {
+    const nowMs = this.#options.host.clock.monotonicMs();
+    return this.mayFillUp || nowMs - this.#nearlyFullMs < NEARLY_FULL_MS;
+  }
+
   /** A write was rejected although there seemed to be space, as under a quota. */
   noteFull(): void {
     this.#cautiousLooks = CAUTIOUS_LOOKS;
@@ -175,17 +197,15 @@ export class FreeSpace {
       await this.removals.runNow();
       space = this.#measure();
     }
-    if (space === null) return UNLIMITED_SPACE;
-    const { freeBytes, limitBytes } = space;
-    // The reserve is used only if clients have all but reached it.
-    const aboveBytes = freeBytes - limitBytes;
-    const usableBytes = aboveBytes > limitBytes * MARGIN
-      ? aboveBytes
-      : freeBytes;
-    return {
-      preferredBytes: Math.max(WORK_BYTES_MIN, usableBytes / 2),
-      maxBytes: freeBytes * WORK_SHARE,
-    };
+    return space === null ? UNLIMITED_SPACE : workSpaceOf(space);
+  }
+
+  /** The largest copy that may be written now in order to free a segment. */
+  get copyMaxBytes(): number {
+    const space = this.#measure();
+    if (space === null) return Infinity;
+    const { preferredBytes, maxBytes } = workSpaceOf(space);
+    return this.isLow ? maxBytes : Math.min(preferredBytes, maxBytes);
   }
 
   /** Queries the file system. */
@@ -208,7 +228,10 @@ export class FreeSpace {
     if (this.#waitingBytes <= this.#replicaBytes) this.#waitingBytes = 0;
     const isWaiting = this.#waitingBytes > 0;
     this.#isTight ||= isWaiting;
-    if (this.mayFillUp) void this.removals.runNow();
+    if (this.mayFillUp) {
+      this.#nearlyFullMs = this.#options.host.clock.monotonicMs();
+      void this.removals.runNow();
+    }
     const wasLow = this.isLow;
     if (
       isWaiting || freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)

@@ -519,6 +519,7 @@ export class LogDirs {
       for (const [log, config] of this.#delays.takeDue()) {
         this.#applyConfig(log, config);
       }
+      void this.retention.trimIfDue();
       return Promise.resolve();
     });
     const { host: { clock }, report = () => {} } = this.#options;

@@ -392,8 +392,9 @@ class LogLoader {
   }
 
   /**
-   * The segment of the last offset below the recovery point. If it ends there, it may
-   * have been flushed while it was active, without its auxiliary files.
+   * The index of the segment with which recovery begins: the one that holds the last flushed
+   * record, or an earlier one that has lost its transaction index. Even a fully flushed segment
+   * may need recovery, because a flush of the active segment does not sync its indexes.
    */
   #firstToRecover(): number {
     const index = this.#segments.floorIndex(this.#recoveryPoint - 1);

@@ -152,8 +152,9 @@ Deno.test("a second power failure does not bring back batches that recovery drop
     strictEqual(log.logEndOffset, 1);
     // Reads do not wait for the flush, which a full disk may prevent.
     strictEqual(log.settle(), null);
-    await log.flushTruncation();
-    strictEqual(log.flushTruncation(), null);
+    strictEqual(log.hasUnflushedTruncation, true);
+    await log.flush();
+    strictEqual(log.hasUnflushedTruncation, false);
     dirs.abandon();
   });
   sim.crash("power", "lost");

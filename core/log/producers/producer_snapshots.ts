@@ -101,6 +101,14 @@ export class ProducerSnapshots {
     this.#unsynced.add(offset);
   }
 
+  /** Adds a snapshot, also before existing ones. The next `sync` writes it. */
+  insert(offset: number, entries: ProducerSnapshot): void {
+    if (this.floorOffset(offset) !== offset) {
+      this.#offsets.splice(this.#indexAfter(offset), 0, offset);
+    }
+    this.#deferred.set(offset, entries);
+  }
+
   /**
    * Makes those that were written survive a crash.
    *

@@ -6,6 +6,7 @@
 //                                     past the time or size limit; not if
 //                                     log.cleaner.enable=false
 //   at once                           logs whose retention settings have changed
+//   every two seconds                 logs whose first segment may be trimmed (`log_trimmer.ts`)
 //
 // It works in time slices of a few milliseconds and yields in between.
 //
@@ -18,6 +19,12 @@ import type { PartitionLog } from "../partition_log.ts";
 import { INFO, type Logger } from "../../platform/base/logger.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
 import { rulesOf } from "./retention_rules.ts";
+
+const TRIM_INTERVAL_MS = 2000;
+/** A failed trim may have read a whole segment, so it is not retried at once. */
+const TRIM_BACKOFF_MS = 60_000;
+/** Trims apply a log's retention for this long after its check, because one copy may have to wait for another's space. */
+const TRIM_EXPIRED_MS = 60_000;
 
 /** The logs to check, and where to report. */
 interface RetentionOptions {
@@ -39,6 +46,10 @@ export class Retention {
   deletedBytes = 0;
   readonly #options: RetentionOptions;
   readonly #due = new Set<PartitionLog>();
+  readonly #checkedMs = new WeakMap<PartitionLog, number>();
+  readonly #trimRetryMs = new WeakMap<PartitionLog, number>();
+  /** `Infinity` while logs are being trimmed. */
+  #nextTrimMs = 0;
   #isStopped = false;
 
   constructor(options: RetentionOptions) {
@@ -71,6 +82,48 @@ export class Retention {
     this.#due.add(log);
   }
 
+  /** Trims one log after another, so that each copy can use the space that the last one has freed. */
+  async trimIfDue(): Promise<void> {
+    const { clock, logs } = this.#options;
+    const startMs = clock.monotonicMs();
+    if (startMs < this.#nextTrimMs) return;
+    this.#nextTrimMs = Infinity;
+    const turn = new JobTurn(clock);
+    for (const log of [...logs()].filter(({ trimmer }) => trimmer.isDue)) {
+      if (this.#isStopped) return;
+      if (log.isOpen && startMs >= (this.#trimRetryMs.get(log) ?? 0)) {
+        await this.#trim(log);
+      }
+      if (turn.isOver()) await turn.next();
+    }
+    this.#nextTrimMs = startMs + TRIM_INTERVAL_MS;
+  }
+
+  async #trim(log: PartitionLog): Promise<void> {
+    const { clock, report } = this.#options;
+    const sinceCheckMs = clock.monotonicMs() -
+      (this.#checkedMs.get(log) ?? -Infinity);
+    try {
+      const freedBytes = await log.trimmer.trim(
+        sinceCheckMs < TRIM_EXPIRED_MS
+          ? log.retentionTimeMs(expiryTimeMs(clock))
+          : null,
+      );
+      if (freedBytes === 0) return;
+      this.deletedBytes += freedBytes;
+      report(
+        `Deleted ${freedBytes} bytes of purged or expired records from the first segment of ${log.name}; it starts at ${log.logStartOffset} now`,
+        INFO,
+      );
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      this.#trimRetryMs.set(log, clock.monotonicMs() + TRIM_BACKOFF_MS);
+      report(
+        `Cannot free the deleted records of ${log.name}: ${error.message}`,
+      );
+    }
+  }
+
   async #checkAll(logs: readonly PartitionLog[]): Promise<void> {
     const { clock } = this.#options;
     const turn = new JobTurn(clock);
@@ -98,6 +151,7 @@ export class Retention {
       }
       // It may have been deleted meanwhile, or its directory have failed.
       if (!log.isOpen || this.#isStopped) return;
+      this.#checkedMs.set(log, clock.monotonicMs());
       for (const deleted of log.deleteOldSegments(expiryTimeMs(clock))) {
         this.deletedSegments += deleted.count;
         this.deletedBytes += deleted.sizeBytes;

@@ -101,6 +101,15 @@ export class SegmentList {
     this.#splice(this.count, 0, segment);
   }
 
+  insertAfterFirst(segment: Segment): void {
+    assert(
+      this.first.baseOffset < segment.baseOffset &&
+        segment.baseOffset < (this.at(1)?.baseOffset ?? -1),
+      `Segment ${segment.baseOffset} does not begin inside a closed first segment`,
+    );
+    this.#splice(1, 0, segment);
+  }
+
   /** Replaces `count` adjacent segments with one. */
   replace(index: number, count: number, segment: Segment): void {
     assert(

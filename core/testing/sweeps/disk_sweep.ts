@@ -100,7 +100,7 @@ export async function sweepCrashes(
     const sim = machine(workload, seedOf(callNumber, ending));
     const life = workload.begin(sim);
     crashAt(sim, callNumber, ending);
-    await liveUntilEnd(sim, life.live, callNumber);
+    await liveUntilEnd(sim, () => life.live(), callNumber);
     if (!sim.isCrashed) return count;
     count++;
     counts.add(workload.name, life.step);
@@ -129,7 +129,7 @@ export async function sweepFaults(
     const sim = machine(workload, callNumber);
     const life = workload.begin(sim);
     sim.disk.failNthCall(callNumber, kind);
-    await liveUntilEnd(sim, life.live, callNumber);
+    await liveUntilEnd(sim, () => life.live(), callNumber);
     if (!sim.disk.isFaultSpent) return count;
     count++;
     counts.add(workload.name, life.step);
@@ -170,12 +170,12 @@ export async function sweepStarts(
     const sim = machine(workload, seedOf(callNumber, first));
     const life = workload.begin(sim);
     crashAt(sim, end, first);
-    await liveUntilEnd(sim, life.live, end);
+    await liveUntilEnd(sim, () => life.live(), end);
     sim.disk.clearFaults();
     sim.restart();
     if (ending === "fail") sim.disk.failNthCall(callNumber);
     else crashAt(sim, callNumber, ending);
-    await liveUntilEnd(sim, life.recover, callNumber);
+    await liveUntilEnd(sim, () => life.recover(), callNumber);
     const wasReached = ending === "fail"
       ? sim.disk.isFaultSpent
       : sim.isCrashed;

@@ -14,11 +14,13 @@ import {
   smallTransactionsWorkload,
   transactionsWorkload,
 } from "./transaction_sweep.ts";
+import { trimWorkload } from "./trim_sweep.ts";
 
 export const DISK_WORKLOADS: readonly SweepWorkload[] = [
   rolledWorkload,
   smallWorkload,
   retentionWorkload,
+  trimWorkload,
   compactionWorkload,
   directoriesWorkload,
   moveWorkload,
@@ -29,6 +31,7 @@ export const DISK_WORKLOADS: readonly SweepWorkload[] = [
   ...[rolledWorkload, compactionWorkload].map(onSlowDisk),
   ...[
     retentionWorkload,
+    trimWorkload,
     directoriesWorkload,
     moveWorkload,
     movesWorkload,

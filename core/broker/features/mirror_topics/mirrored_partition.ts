@@ -283,7 +283,7 @@ async function cut(
       path === null ? note : `${note}. The records are kept in "${path}"`,
     );
   }
-  await log.flushTruncation();
+  if (log.hasUnflushedTruncation) await log.flush();
   const { clock } = broker.host;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   for (;;) {

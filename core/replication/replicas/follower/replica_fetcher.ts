@@ -1,38 +1,20 @@
 // Replicates partitions from one leader, with a single long poll for all of them.
 //
-//   follow ─► compares its last batches with the leader's, if it joins
-//          ─► fetches from its log end offset, with its last leader epoch
-//     records          ─► appended as they are; high watermark and log start offset follow
-//     logs diverge     ─► truncates there, and fetches again
-//     tombstones may be gone ─► drops its log, and fetches from the leader's start
-//     out of range     ─► looks up the leader's offsets ─► truncates, or restarts there
-//     moved to tiered storage ─► restarts at the leader's local start
-//     other errors     ─► backs off, unless a newer leader epoch is known meanwhile
-//   disk full ─► does not fetch, and only follows the log start offset
+// Before each fetch and after each response, `next_step.ts` names a partition's next step. Every
+// step but a fetch or an append takes the partition out of the session until the step has ended.
 //
 // A response is applied only to partitions that are still at the same offset and leader
 // epoch as when the request was sent.
 //
 // Source: Kafka documentation, "Replication"; KIP-101, KIP-279, KIP-595.
 
-import {
-  INFO,
-  type Logger,
-  stackOf,
-  WARN,
-} from "../../../platform/base/logger.ts";
+import { type Logger, stackOf } from "../../../platform/base/logger.ts";
 import { isLoginFailure } from "../../../client/sasl_authentication.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
-import {
-  giveWay,
-  type Host,
-  HostError,
-  sleep,
-} from "../../../platform/host/host.ts";
+import { giveWay, type Host, sleep } from "../../../platform/host/host.ts";
 import { TURN_MS } from "../../../platform/host/turns.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import type { ReplicationMetrics } from "../../../platform/metrics/broker_metrics.ts";
-import { decideTruncation } from "./truncation.ts";
 import { type FetchPosition, LeaderSession } from "./leader_session.ts";
 import { exchange } from "../../../platform/rpc/exchange.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -45,18 +27,18 @@ import type { Partition } from "../partition.ts";
 import type { PeerBrokers } from "../peer_brokers.ts";
 import type { PausedPartitions } from "./paused_partitions.ts";
 import type { ReplicationThrottle } from "../throttle/replication_throttle.ts";
-import { requestSeed } from "./replica_seed.ts";
 import { WriteBehind } from "./write_behind.ts";
-import { assert } from "../../../platform/base/assert.ts";
 import { ReplicaTruncator } from "../truncate_replica.ts";
 import { PartitionMap } from "../../../platform/base/partition_map.ts";
 import { Purgatory } from "../purgatory.ts";
-import { Serial } from "../../../platform/base/serial.ts";
 import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 import { MissedTombstones } from "./missed_tombstones.ts";
 import { isCorruption } from "../../../log/corrupt_file_error.ts";
 import type { BrokerCalls } from "../compare/requests.ts";
-import { EARLIEST, LATEST, LeaderLookups } from "./leader_lookups.ts";
+import { FollowerRecovery } from "./follower_recovery.ts";
+import { LeaderLookups } from "./leader_lookups.ts";
+import { stepAfterResponse, stepBeforeFetch } from "./next_step.ts";
+import { isRequestFailure, StepRunner } from "./step_runner.ts";
 
 const FETCH = exchange(fetchRequest, fetchResponse);
 
@@ -107,17 +89,13 @@ export class ReplicaFetcher {
   readonly #followed = new PartitionMap<Partition>();
   /** The partitions that had reached the high watermark when they were last replicated. */
   readonly #upToDate = new WeakSet<Partition>();
-  /** Work on the logs of partitions that are paused meanwhile. */
-  readonly #works = new Set<Promise<void>>();
   #unwritten: Unwritten[] = [];
   /** Its waits share their timers. */
   readonly #waits: Purgatory;
-  /** Bound the comparisons in flight: at a start, every partition needs one. */
-  readonly #lanes = Array.from({ length: COMPARISONS_MAX }, () => new Serial());
-  #comparisonCount = 0;
+  readonly #runner: StepRunner;
+  readonly #recovery: FollowerRecovery;
   readonly #leader: LeaderLookups;
   readonly #behind: WriteBehind;
-  readonly #truncator: ReplicaTruncator;
   readonly #tombstones: MissedTombstones;
   #isClosed = false;
   #isRunning = false;
@@ -131,15 +109,30 @@ export class ReplicaFetcher {
       leaderId,
       options.brokerId,
     );
-    this.#truncator = new ReplicaTruncator(
-      options.host,
-      options.metrics.losses,
-      options.logger,
-    );
     this.#tombstones = new MissedTombstones(
       options.host.clock,
       options.brokerEpoch,
     );
+    const { host, logger } = options;
+    this.#runner = new StepRunner({
+      clock: host.clock,
+      logger,
+      leaderId,
+      holds: options.holds,
+      backoffMs: () => options.config()["replica.fetch.backoff.ms"],
+      isFollowed: (partition) => !this.#isClosed && this.has(partition),
+      leaveSession: (partition) => this.#session.leave(partition),
+    });
+    this.#recovery = new FollowerRecovery({
+      clock: host.clock,
+      logger,
+      runner: this.#runner,
+      leader: this.#leader,
+      peers: options.peers,
+      truncator: new ReplicaTruncator(host, options.metrics.losses, logger),
+      tombstones: this.#tombstones,
+      rebuild: options.rebuild,
+    });
     this.#waits = new Purgatory(options.host.clock);
     this.#behind = new WriteBehind(options.host.disk);
   }
@@ -163,7 +156,7 @@ export class ReplicaFetcher {
     this.#followed.set(partition.topicId, partition.partition, partition);
     const { holds } = this.#options;
     holds.endPause(partition);
-    if (holds.isBusy(partition)) return;
+    if (this.#isClosed || holds.isBusy(partition)) return;
     this.#resume(partition);
     this.#run();
   }
@@ -180,134 +173,35 @@ export class ReplicaFetcher {
     this.#isClosed = true;
   }
 
-  /** Fetches from a partition's log end offset. */
+  /** Starts a partition's next step, which is usually a fetch from its log end offset. */
   #resume(partition: Partition): void {
     const { log, leadership } = partition;
     if (log === null) return this.#session.leave(partition);
-    // The leader assumes that everything before the offset is as durable as the topic
-    // requires.
     const durable = log.settle();
-    if (durable !== null) return this.#work(partition, durable);
-    if (!partition.isCompared) return this.#compare(partition, log);
-    if (log.integrity.isInDoubt) return this.#resolveDoubt(partition, log);
-    if (partition.disk.isOutOfSpace) return this.#waitForSpace(partition, log);
-    const flushed = log.flushTruncation();
-    if (flushed !== null) return this.#work(partition, flushed);
-    const waitMs = this.#options.throttle.waitMs(partition);
-    if (waitMs > 0 && !this.#upToDate.has(partition)) {
-      return this.#pause(partition, waitMs);
+    const throttleMs = this.#options.throttle.waitMs(partition);
+    const step = stepBeforeFetch({
+      isDurable: durable === null,
+      isCompared: partition.isCompared,
+      isInDoubt: log.integrity.isInDoubt,
+      isOutOfSpace: partition.disk.isOutOfSpace,
+      hasUnflushedTruncation: log.hasUnflushedTruncation,
+      isThrottled: throttleMs > 0 && !this.#upToDate.has(partition),
+    });
+    switch (step) {
+      case "fetch":
+        return this.#session.want(
+          partition,
+          positionOf(log, leadership.leaderEpoch),
+        );
+      case "awaitDurable":
+        return this.#runner.awaitDisk(partition, durable!, "short");
+      case "flushTruncation":
+        return this.#runner.awaitDisk(partition, log.flush(), "short");
+      case "throttle":
+        return this.#runner.backOff(partition, throttleMs);
+      default:
+        return this.#recovery.start(step, partition, log);
     }
-    this.#session.want(partition, positionOf(log, leadership.leaderEpoch));
-  }
-
-  /** Compares the log with the leader's before the first fetch, which could put it into the ISR. */
-  #compare(partition: Partition, log: PartitionLog): void {
-    const { holds } = this.#options;
-    const { logEndOffset } = log;
-    const isSameEpoch = this.#sameLeaderEpoch(partition);
-    const isWanted = () =>
-      !this.#isClosed && this.has(partition) && isSameEpoch() &&
-      !partition.isCompared &&
-      partition.log === log && log.logEndOffset === logEndOffset &&
-      !holds.isBusy(partition);
-    const compare = async () => {
-      if (!isWanted()) return;
-      const divergence = await this.#leader.findDivergence(partition, log);
-      if (!isWanted()) return;
-      if (divergence === null) return partition.markCompared();
-      // Any replica serves checksums, also a restarted leader that has lost records and is
-      // about to be replaced. ListOffsets fails unless the broker really leads.
-      await this.#leader.offsetAt(partition, LATEST);
-      if (!isWanted()) return;
-      const reason = divergence.isEpochReused
-        ? `leader ${this.leaderId} has other records there under the same leader epoch, as after a restore from snapshots`
-        : this.#divergesFromLeader(partition);
-      this.#truncate(
-        partition,
-        log,
-        divergence.offset,
-        reason,
-        divergence.isEpochReused,
-      );
-    };
-    const lane = this.#lanes[this.#comparisonCount++ % COMPARISONS_MAX];
-    this.#session.leave(partition);
-    holds.pause(
-      partition,
-      lane.run(compare).catch((error) =>
-        // The leader is unreachable, or does not know yet that it leads.
-        (error instanceof KafkaError || error instanceof HostError) &&
-          !isLoginFailure(error)
-          ? this.#backoff(RETRY_BACKOFF_MS)
-          : this.#rest(partition, error)
-      ),
-    );
-  }
-
-  /** Rebuilds a log that has a doubt, or starts later than the leader's. ListOffsets also proves that the leader really leads. */
-  #resolveDoubt(partition: Partition, log: PartitionLog): void {
-    const { holds, logger, rebuild } = this.#options;
-    const isSameEpoch = this.#sameLeaderEpoch(partition);
-    const check = async () => {
-      const earliest = await this.#leader.offsetAt(partition, EARLIEST).catch(
-        () => null,
-      );
-      if (earliest === null) return await this.#backoff(RETRY_BACKOFF_MS);
-      if (this.#isClosed || !isSameEpoch() || partition.log !== log) return;
-      const { doubt } = log.integrity;
-      if (doubt === undefined && earliest >= log.earliestOffset) {
-        log.integrity.startConfirmed();
-        return;
-      }
-      const reason = doubt?.reason ??
-        `its manifest was lost, and it starts at offset ${log.earliestOffset}, but the log of leader ${this.leaderId} starts at ${earliest}`;
-      logger(`Rebuilding ${log.name}: ${reason}`);
-      rebuild(partition);
-    };
-    this.#session.leave(partition);
-    holds.pause(
-      partition,
-      check().catch((error) => this.#rest(partition, error)),
-    );
-  }
-
-  /** Requests the values of `delete.retention.ms` with which the leader has compacted the log. */
-  #requestRetentions(partition: Partition, log: PartitionLog): void {
-    const request = async () => {
-      const retentions = await this.#leader.deleteRetentions(partition);
-      if (this.has(partition)) {
-        this.#tombstones.retentionsReceived(log, retentions);
-      }
-    };
-    this.#session.leave(partition);
-    this.#options.holds.pause(
-      partition,
-      request().catch((error) => this.#rest(partition, error)),
-    );
-  }
-
-  #divergesFromLeader({ leadership }: Partition): string {
-    return `it diverges from the log of leader ${this.leaderId} in leader epoch ${leadership.leaderEpoch}`;
-  }
-
-  /** Fetches nothing, but deletes what the leader has deleted: that may free the space. */
-  #waitForSpace(partition: Partition, log: PartitionLog): void {
-    const { host, holds } = this.#options;
-    const isSameEpoch = this.#sameLeaderEpoch(partition);
-    const wait = async () => {
-      const earliest = await this.#leader.offsetAt(partition, EARLIEST).catch(
-        () => 0,
-      );
-      if (isSameEpoch() && partition.log === log && !holds.isBusy(partition)) {
-        log.followStart(earliest);
-      }
-      await sleep(host.clock, SPACE_CHECK_MS);
-    };
-    this.#session.leave(partition);
-    holds.pause(
-      partition,
-      wait().catch((error) => this.#rest(partition, error)),
-    );
   }
 
   #run(): void {
@@ -321,25 +215,21 @@ export class ReplicaFetcher {
     while (!this.#isClosed && this.#session.size > 0) {
       // A request may wait at the leader, so it should include the partitions that will
       // resume shortly.
-      if (this.#works.size > 0) {
-        const works = [...this.#works];
-        this.#works.clear();
-        await this.#briefly(works);
+      const { shortWork } = this.#runner;
+      if (shortWork.size > 0) {
+        const work = [...shortWork];
+        shortWork.clear();
+        await this.#awaitWithTimeout(work);
         continue;
       }
       try {
         await this.#fetchOnce();
       } catch (error) {
-        // The leader is unreachable; a metadata update will name the next one.
-        if (isLoginFailure(error)) {
+        // If the leader is unreachable, a metadata update will name the next one.
+        if (!isRequestFailure(error)) {
+          const reason = isLoginFailure(error) ? error.message : stackOf(error);
           this.#options.logger(
-            `Cannot replicate from broker ${this.leaderId}: ${error.message}`,
-          );
-        } else if (
-          !(error instanceof KafkaError || error instanceof HostError)
-        ) {
-          this.#options.logger(
-            `Cannot replicate from broker ${this.leaderId}: ${stackOf(error)}`,
+            `Cannot replicate from broker ${this.leaderId}: ${reason}`,
           );
         }
         this.#session.lost();
@@ -356,7 +246,7 @@ export class ReplicaFetcher {
   }
 
   /** Waits for work on logs, but not for long: a slow disk must not delay the others. */
-  #briefly(works: readonly Promise<void>[]): Promise<void> {
+  #awaitWithTimeout(works: readonly Promise<void>[]): Promise<void> {
     return new Promise((resolve) => {
       let leftCount = works.length;
       const wait = this.#waits.add(
@@ -376,7 +266,7 @@ export class ReplicaFetcher {
     // A log directory writes in order.
     const last = new Map<PartitionLog["writer"], Promise<void>>();
     for (const { log, written } of all) last.set(log.writer, written);
-    await this.#briefly([...last.values()]);
+    await this.#awaitWithTimeout([...last.values()]);
     // Otherwise a follower that is behind queues a fetch's records for each of its partitions.
     for (const [writer, written] of last) {
       if (writer && writer.queuedBytes >= this.#options.queuedWriteMaxBytes) {
@@ -394,8 +284,11 @@ export class ReplicaFetcher {
         // After a metadata update, `#resume` has taken care of it.
         if (!isAsked || this.#isClosed) done?.catch(() => {});
         else if (done === null) this.#resume(partition);
-        else if (isWritten) this.#work(partition, done);
-        else this.#longWork(partition, done);
+        else {this.#runner.awaitDisk(
+            partition,
+            done,
+            isWritten ? "short" : "long",
+          );}
       } catch (error) {
         if (isAsked) this.#appendFailed(partition, error);
       }
@@ -482,53 +375,52 @@ export class ReplicaFetcher {
     if (asked === undefined || log === null || partition.leaderState !== null) {
       return;
     }
-    if (
-      asked.leaderEpoch !== leadership.leaderEpoch ||
-      asked.fetchOffset !== log.logEndOffset
-    ) return this.#resume(partition);
-    if (data.errorCode !== ErrorCode.NONE) {
-      return this.#truncateToLeader(partition, data);
+    const isCurrent = asked.leaderEpoch === leadership.leaderEpoch &&
+      asked.fetchOffset === log.logEndOffset;
+    const sizeBytes = isCurrent ? data.records?.length ?? 0 : 0;
+    const step = stepAfterResponse({
+      isCurrent,
+      errorCode: data.errorCode,
+      hasDivergingEpoch: data.divergingEpoch.endOffset >= 0,
+      fits: sizeBytes === 0 || log.freeSpace?.admitFetch(sizeBytes) !== false,
+    });
+    switch (step) {
+      case "append":
+        return this.#checkAndAppend(partition, log, asked, data);
+      case "discard":
+        return this.#resume(partition);
+      case "truncate":
+        return this.#recovery.truncateToEpoch(
+          partition,
+          log,
+          data.divergingEpoch,
+        );
+      case "awaitLeaderEpoch":
+        return this.#session.leave(partition);
+      case "backOff":
+        return this.#runner.backOff(partition);
+      default:
+        return this.#recovery.start(step, partition, log);
     }
-    const { divergingEpoch } = data;
-    if (divergingEpoch.endOffset >= 0) {
-      const own = log.endOffsetForEpoch(divergingEpoch.epoch);
-      const offset = decideTruncation(divergingEpoch, own, log.logEndOffset);
-      this.#truncate(
-        partition,
-        log,
-        offset,
-        this.#divergesFromLeader(partition),
-      );
-      return;
-    }
-    if (
-      data.records?.length &&
-      log.freeSpace?.admitFetch(data.records.length) === false
-    ) {
-      return this.#waitForSpace(partition, log);
-    }
+  }
+
+  /** Appends the records, unless the log may have missed tombstones before them. */
+  #checkAndAppend(
+    partition: Partition,
+    log: PartitionLog,
+    asked: FetchPosition,
+    data: PartitionData,
+  ): void {
     try {
       const step = this.#tombstones.decide(
         log,
         data.records,
         data.highWatermark,
       );
-      if (step === "requestRetentions") {
-        return this.#requestRetentions(partition, log);
-      }
-      if (step === "startOver") {
-        const isWanted = this.#sameLeaderEpoch(partition);
-        return this.#longWork(
-          partition,
-          this.#truncator.startOver(
-            partition,
-            log,
-            data.logStartOffset,
-            isWanted,
-          ),
-        );
-      }
-      this.#append(partition, log, asked, data);
+      if (step === "append") this.#append(partition, log, asked, data);
+      else if (step === "startOver") {
+        this.#recovery.startOver(partition, log, data.logStartOffset);
+      } else this.#recovery.start(step, partition, log);
     } catch (error) {
       const isOutOfOrder = error instanceof KafkaError &&
         error.errorName === "OFFSET_OUT_OF_RANGE";
@@ -544,7 +436,7 @@ export class ReplicaFetcher {
       `Cannot replicate ${partition.topic}-${partition.partition} from broker ${this.leaderId}: ` +
         `${error instanceof KafkaError ? error.message : stackOf(error)}`,
     );
-    this.#pause(partition);
+    this.#runner.backOff(partition);
   }
 
   /** @throws {KafkaError} As `PartitionLog.append`. */
@@ -597,162 +489,7 @@ export class ReplicaFetcher {
     }
     const done = follow();
     if (done === null) this.#resume(partition);
-    else this.#work(partition, done);
-  }
-
-  #truncateToLeader(partition: Partition, { errorCode }: PartitionData): void {
-    switch (errorCode) {
-      case ErrorCode.OFFSET_OUT_OF_RANGE:
-        this.#resolveOffset(partition);
-        return;
-      case ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE:
-        this.#restartAtLeader(partition, null);
-        return;
-      case ErrorCode.FENCED_LEADER_EPOCH:
-        // There is a newer leader epoch: fetching resumes when this broker learns of it.
-        this.#session.leave(partition);
-        return;
-      default:
-        this.#pause(partition);
-    }
-  }
-
-  /** The offset is outside the leader's log, which was truncated or has lost its start. */
-  #resolveOffset(partition: Partition): void {
-    const isSameEpoch = this.#sameLeaderEpoch(partition);
-    const find = async () => {
-      const latest = await this.#leader.offsetAt(partition, LATEST);
-      const earliest = await this.#leader.offsetAt(partition, EARLIEST);
-      const { log } = partition;
-      if (!isSameEpoch() || log === null) return;
-      if (latest < log.logEndOffset) {
-        this.#truncate(
-          partition,
-          log,
-          latest,
-          `the log of leader ${this.leaderId} ends there`,
-        );
-      } else if (earliest > log.logEndOffset) {
-        this.#options.logger(
-          `Truncated all of ${log.name} (end offset ${log.logEndOffset}): the log of leader ${this.leaderId} starts at offset ${earliest}`,
-          INFO,
-        );
-        log.truncateFullyTo(earliest);
-      }
-    };
-    this.#session.leave(partition);
-    this.#options.holds.pause(
-      partition,
-      find().catch((error) => this.#rest(partition, error)),
-    );
-  }
-
-  /**
-   * Drops the local log, and continues where the leader's local log starts.
-   *
-   * @param divergence Why the history in tiered storage is replaced too; `null` if the
-   *   follower is only behind.
-   */
-  #restartAtLeader(partition: Partition, divergence: string | null): void {
-    const { peers, holds, logger } = this.#options;
-    const log = partition.log!;
-    const { logEndOffset } = log;
-    const isSameEpoch = this.#sameLeaderEpoch(partition);
-    const isWanted = () => isSameEpoch() && partition.log === log;
-    const onError = (error: unknown) => this.#rest(partition, error);
-    const restart = async () => {
-      const seed = await requestSeed(peers, partition);
-      const isSkipping = seed.localStartOffset > logEndOffset;
-      if (!isWanted() || holds.isBusy(partition)) return;
-      if (log.logEndOffset !== logEndOffset) return;
-      if (divergence === null && !isSkipping) return;
-      this.#session.leave(partition);
-      const done = log.remote.restartFrom(seed, isWanted).then(() => {
-        if (log.logEndOffset !== seed.localStartOffset) return;
-        partition.acks.forget();
-        logger(
-          `Restarted ${log.name} (end offset ${logEndOffset}) at offset ${seed.localStartOffset}: ` +
-            (divergence ?? "earlier records are in tiered storage"),
-          divergence === null ? INFO : WARN,
-        );
-      });
-      holds.work(partition, done, onError);
-    };
-    this.#session.leave(partition);
-    holds.pause(partition, restart().catch(onError));
-  }
-
-  /** Returns a test for whether a partition is still followed in the current leader epoch. */
-  #sameLeaderEpoch(partition: Partition): () => boolean {
-    const { leaderEpoch } = partition.leadership;
-    return () =>
-      partition.leaderState === null &&
-      partition.leadership.leaderEpoch === leaderEpoch;
-  }
-
-  #truncate(
-    partition: Partition,
-    log: PartitionLog,
-    offset: number,
-    reason: string,
-    isEpochReused = false,
-  ): void {
-    assert(
-      partition.leaderState === null,
-      "Only a follower truncates to its leader",
-    );
-    const isAllRemote = log.remote.startOffset !== null &&
-      log.logStartOffset === log.logEndOffset;
-    if (isAllRemote && offset < log.logStartOffset) {
-      return this.#restartAtLeader(
-        partition,
-        `from offset ${offset}, ${reason}`,
-      );
-    }
-    const isWanted = this.#sameLeaderEpoch(partition);
-    const truncation = { offset, reason, isWanted, isEpochReused };
-    const isKept = this.#truncator.mustKeep(partition, log, truncation);
-    const done = this.#truncator.truncate(partition, log, truncation);
-    if (isKept) this.#longWork(partition, done);
-    else this.#work(partition, done);
-  }
-
-  #pause(partition: Partition, longestMs = Infinity): void {
-    this.#session.leave(partition);
-    this.#options.holds.pause(partition, this.#backoff(longestMs));
-  }
-
-  /** Pauses a partition until the work on its log is done. */
-  #work(partition: Partition, done: Promise<void>): void {
-    this.#works.add(done);
-    const end = () => void this.#works.delete(done);
-    done.then(end, end);
-    this.#longWork(partition, done);
-  }
-
-  /** The same, but the other partitions do not wait for it. */
-  #longWork(partition: Partition, done: Promise<void>): void {
-    this.#session.leave(partition);
-    this.#options.holds.work(
-      partition,
-      done,
-      (error) => this.#rest(partition, error),
-    );
-  }
-
-  #rest({ topic, partition }: Partition, error: unknown): Promise<void> {
-    this.#options.logger(
-      `Cannot continue replicating ${topic}-${partition} from broker ` +
-        `${this.leaderId}: ` +
-        `${error instanceof KafkaError ? error.message : stackOf(error)}`,
-    );
-    return this.#backoff();
-  }
-
-  #backoff(longestMs = Infinity): Promise<void> {
-    const { host, config } = this.#options;
-    const usualMs = config()["replica.fetch.backoff.ms"];
-    return sleep(host.clock, Math.min(usualMs, longestMs));
+    else this.#runner.awaitDisk(partition, done, "short");
   }
 }
 
@@ -761,11 +498,6 @@ const SOON_MS = 20;
 
 /** How long a fetch waits for partitions whose records are being written or synced. */
 const WORK_WAIT_MS = 100;
-
-/** How often a replica on a full disk checks for free space. */
-const SPACE_CHECK_MS = 2000;
-
-const COMPARISONS_MAX = 32;
 
 function positionOf(log: PartitionLog, leaderEpoch: number): FetchPosition {
   return {

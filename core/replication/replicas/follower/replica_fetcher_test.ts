@@ -197,3 +197,12 @@ Deno.test("a follower whose records its leader has deleted restarts at the leade
       [12, 12, 12],
     );
   }));
+
+Deno.test("a follower on a full disk deletes what its leader has deleted, also above its own high watermark", () =>
+  withFollower(async ({ sim, log, asked, respond }) => {
+    await asked();
+    log.freeSpace!.admitFetch = () => false;
+    respond({ records: testBatch(["d"], { baseOffset: 3 }) });
+    await sleep(sim.host.clock, 10);
+    deepStrictEqual([log.logStartOffset, log.logEndOffset], [3, 3]);
+  }));
