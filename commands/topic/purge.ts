@@ -23,11 +23,14 @@ import {
 } from "../../core/tools/cli/confirmation.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseObject } from "../../core/tools/cli/json_file.ts";
-import { resolveOffsets } from "../../core/tools/offsets/offsets.ts";
+import {
+  deletableBounds,
+  estimatePurge,
+  resolvePurgeOffsets,
+} from "../../core/tools/topics/purge_offsets.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { boundsOf } from "../../core/tools/groups/groups.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import {
@@ -39,6 +42,12 @@ import {
   compactedTopics,
   purgeRecords,
 } from "./_compacted_purge.ts";
+import { describeFreedSpace } from "./_purge_space.ts";
+import {
+  purgeWhenReplicated,
+  unreplicatedEnds,
+  withUpdates,
+} from "./_unreplicated_purge.ts";
 import { holdsClusterState } from "../../core/tools/topics/name_patterns.ts";
 import { isInternalTopic } from "../../core/replication/metadata/topic_name.ts";
 
@@ -48,7 +57,10 @@ export default command({
     for confirmation on a terminal; otherwise needs --yes.
 
     A time means the offset of the first record at or after it. If timestamps are out of order,
-    older records after that offset are kept.`,
+    older records after that offset are kept.
+
+    With kq brokers, it prints how much disk space the purge frees. If the purge ends inside a
+    segment, it also prints the offset that would free more.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -122,13 +134,7 @@ export default command({
         }
         const specs = args.map((text) => parseTopicSpec(text));
         const partitions = await partitionsOf(admin, specs);
-        const offsets = await resolveOffsets(admin, partitions, expression, {
-          isolationLevel: "read_uncommitted",
-        });
-        targets = partitions.map((partition, index) => ({
-          ...partition,
-          beforeOffset: offsets[index],
-        }));
+        targets = await resolvePurgeOffsets(admin, partitions, expression);
       }
       const names = [...new Set(targets.map(({ topic }) => topic))];
       await requireOnTopics(admin, "Delete", names);
@@ -155,6 +161,12 @@ export default command({
         "purge",
         () => describeImpact(admin, valid),
       );
+      const purges = await estimatePurge(admin, valid);
+      const ends = before === "latest" && file === undefined
+        ? unreplicatedEnds(purges).filter(({ topic }) => !compacted.has(topic))
+        : [];
+      const estimates = withUpdates(purges, await estimatePurge(admin, ends));
+      for (const line of describeFreedSpace(estimates)) context.note(line);
       if (!flags["dry-run"]) {
         await requireConfirmation(
           context,
@@ -162,13 +174,25 @@ export default command({
           `Delete records of ${nameList(names)} for good?`,
         );
       }
-      const results = flags["dry-run"]
+      let results = flags["dry-run"]
         ? targets.map((target, index) => ({
           ...target,
           error: errors[index],
           value: null,
         }))
         : await purgeRecords(context, admin, targets, compacted);
+      if (!flags["dry-run"]) {
+        const done = await purgeWhenReplicated(context, admin, ends);
+        targets = withUpdates(targets, done);
+        results = withUpdates(
+          results,
+          done.map((each) => ({
+            ...each,
+            error: null,
+            value: each.beforeOffset,
+          })),
+        );
+      }
       await printRows(context.out, flags.output, {
         columns: [
           { field: "topic" },
@@ -255,7 +279,7 @@ async function checkOffsets(
   admin: Admin,
   targets: readonly RecordsToDelete[],
 ): Promise<(Error | null)[]> {
-  const bounds = await boundsOf(admin, targets);
+  const bounds = await deletableBounds(admin, targets);
   for (const target of targets) {
     const { end } = bounds.get(partitionKey(target))!;
     if (end === null || target.beforeOffset <= end) continue;

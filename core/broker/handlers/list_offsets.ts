@@ -92,7 +92,7 @@ export const listOffsets = serve(listOffsetsRequest, listOffsetsResponse, {
         : awaitRemote(remote, request, context.broker).then(() => ({ topics }));
     const searches = context.apiVersion > 0 &&
       request.topics.some(({ partitions }) => partitions.some(isSearch));
-    if (searches || request.withLagBounds) {
+    if (searches || request.withLagBounds || request.isForDeletion) {
       return addInTurns(request, context, add).then(respond);
     }
     for (const [topicAt, { partitions }] of request.topics.entries()) {
@@ -230,8 +230,17 @@ function respondToOne(
       seesAll: request.replicaId >= 0 || request.replicaId === ANY_REPLICA,
       needsLeader: request.replicaId !== ANY_REPLICA,
       isCommittedOnly: request.isolationLevel === 1,
+      isForDeletion: request.isForDeletion,
       apiVersion,
     });
+    if (wanted.purgeOffset >= 0 && !(found instanceof Promise)) {
+      const { trimmer, logEndOffset, freeSpace } = partition.replicaLog(-1);
+      const estimate = trimmer.estimatePurge(wanted.purgeOffset);
+      return {
+        ...respond(found),
+        purge: { ...estimate, logEndOffset, isDiskFull: freeSpace?.isLow },
+      };
+    }
     if (
       request.withLagBounds && !(found instanceof Promise) &&
       partition.log !== null
@@ -263,16 +272,16 @@ const NOT_AVAILABLE_SINCE = 5;
 
 /**
  * A new leader does not know its followers' positions at once, so it could report a lower
- * offset than a consumer has already seen.
+ * offset than a consumer has already seen. A broker that stays the leader in a new epoch cannot.
  *
  * @throws {KafkaError} OFFSET_NOT_AVAILABLE, LEADER_NOT_AVAILABLE.
  */
 function checkEpochIsVisible(
-  { leaderState }: Partition,
+  { leaderState, leadershipStart }: Partition,
   highWatermark: number,
   apiVersion: number,
 ): void {
-  if (leaderState === null || highWatermark >= leaderState.epochStartOffset) {
+  if (leaderState === null || highWatermark >= leadershipStart.offset) {
     return;
   }
   throw new KafkaError(
@@ -292,13 +301,16 @@ function lookUp(
     readonly seesAll: boolean;
     readonly needsLeader: boolean;
     readonly isCommittedOnly: boolean;
+    readonly isForDeletion: boolean;
     readonly apiVersion: number;
   },
 ): Found | Promise<Found> {
   const log = reader.needsLeader
     ? partition.leaderLog(wanted.currentLeaderEpoch)
     : partition.replicaLog(wanted.currentLeaderEpoch);
-  if (!reader.seesAll && wanted.timestamp !== EARLIEST) {
+  if (
+    !reader.seesAll && !reader.isForDeletion && wanted.timestamp !== EARLIEST
+  ) {
     checkEpochIsVisible(partition, log.highWatermark, reader.apiVersion);
   }
   const endOffset = reader.seesAll

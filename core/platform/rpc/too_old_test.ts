@@ -68,6 +68,8 @@ const LEFT_OUT: { readonly [why: string]: readonly string[] } = {
   ],
   "only kq brokers know it, and the client has another way": [
     "ListOffsetsRequest.withLagBounds",
+    "ListOffsetsRequest.isForDeletion",
+    "ListOffsetsRequest.topics.partitions.purgeOffset",
   ],
   "it only guards against a change of leader under way": [
     "FetchRequest.topics.partitions.currentLeaderEpoch",

@@ -7,7 +7,7 @@ import type { CommandContext } from "../cli/command.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
 import { nameList } from "../cli/item_errors.ts";
 import { willPrompt } from "../cli/confirmation.ts";
-import { boundsOf } from "./groups.ts";
+import { deletableBounds } from "../topics/purge_offsets.ts";
 import {
   groupsBehind,
   readersOf,
@@ -65,7 +65,7 @@ export async function describeImpact(
 ): Promise<string[]> {
   if (doomed.length === 0) return [];
   const [bounds, readers] = await Promise.all([
-    boundsOf(admin, doomed),
+    deletableBounds(admin, doomed),
     readersOf(admin),
   ]);
   const counted = await withRecordOffsets(

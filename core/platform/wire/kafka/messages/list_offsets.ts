@@ -39,6 +39,14 @@ export const listOffsetsRequest = message({
              */
             timestamp: "wideInt64",
             maxNumOffsets: { type: "int32", until: 0, default: 1 },
+            /** kq's own: requests `purge` for a deletion of the records before this offset. */
+            purgeOffset: {
+              type: "int64",
+              since: 6,
+              tag: KQ_TAG,
+              default: -1,
+              ignorable: true,
+            },
           },
         },
       },
@@ -46,6 +54,8 @@ export const listOffsetsRequest = message({
     timeoutMs: { type: "int32", since: 10, ignorable: true },
     /** kq's own: requests `logStartOffset` and `recordsEndOffset`. */
     withLagBounds: { ...kqFlag, since: 6, ignorable: true },
+    /** kq's own: accepts a new leader's high watermark, which may be lower than the last leader's. */
+    isForDeletion: { ...kqFlag, tag: KQ_TAG + 1, since: 6, ignorable: true },
   },
 });
 
@@ -80,6 +90,18 @@ export const listOffsetsResponse = message({
               since: 6,
               tag: KQ_TAG + 1,
               default: -1,
+            },
+            /** The state of the leader's log, and the fields of `PurgeEstimate`. */
+            purge: {
+              since: 6,
+              tag: KQ_TAG + 2,
+              struct: {
+                logEndOffset: { type: "int64", default: -1 },
+                isDiskFull: { type: "bool", default: false },
+                freedBytes: { type: "int64", default: -1 },
+                nextOffset: { type: "int64", default: -1 },
+                nextFreedBytes: { type: "int64", default: -1 },
+              },
             },
           },
         },
