@@ -7,7 +7,7 @@ import { readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
 import { type MessageFormat, messageFormat } from "./_message_format.ts";
-import { offsetsFormat } from "./_offsets_format.ts";
+import { offsetsFormat, offsetsTextFormat } from "./_offsets_format.ts";
 import { text, texts } from "./_script.ts";
 
 export const FORMATTER_FLAGS = {
@@ -22,7 +22,7 @@ export const FORMATTER_FLAGS = {
   },
   "formatter-config": text("A file with formatter properties"),
   "key-deserializer": text(
-    "Kafka's String, UUID, Short, Integer, Long or Double deserializer",
+    "Kafka's String, UUID, Bytes, Short, Integer, Long or Double deserializer",
   ),
   "value-deserializer": text("The same for values"),
 } as const;
@@ -32,7 +32,11 @@ export function formatOf(
   flags: FlagValues<typeof FORMATTER_FLAGS>,
 ): MessageFormat {
   const formatter = flags.formatter?.split(/[.$]/).at(-1);
-  if (formatter === "OffsetsMessageFormatter") return offsetsFormat;
+  if (formatter === "OffsetsMessageFormatter") {
+    return flags.formatter!.startsWith("kafka.coordinator.")
+      ? offsetsTextFormat
+      : offsetsFormat;
+  }
   if (formatter !== undefined && formatter !== "DefaultMessageFormatter") {
     throw new UsageError(
       `--formatter ${flags.formatter}: kq runs no Java classes; see kq consume --format and --decode`,

@@ -13,7 +13,6 @@ import {
   actionOf,
   callKq,
   connected,
-  exceptionText,
   exitCodeOfPrinted,
   on,
   passOn,
@@ -25,7 +24,20 @@ import {
 } from "./_script.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { checkListing } from "../../core/tools/access/visibility.ts";
+import { offlineCoordinators } from "../../core/tools/access/visibility.ts";
+import {
+  errorNameOf,
+  exceptionClass,
+  exceptionText,
+  JavaException,
+} from "../../core/tools/cli/java_exception.ts";
+import { noteIfRestricted, printingFailure } from "./_failures.ts";
+import {
+  type ErrorName,
+  errorTable,
+  KafkaError,
+} from "../../core/platform/wire/kafka/errors.ts";
+import { asError } from "../../core/client/client_error.ts";
 
 type GroupKind = "consumer" | "share";
 
@@ -112,15 +124,15 @@ export function runGroupScript<F extends GroupFlags>(
   if (args.length > 0 && action !== "list") {
     throw new UsageError(`unexpected argument ${JSON.stringify(args[0])}`);
   }
-  if (action === "reset-offsets") return resetOffsets(context, kind, flags);
   if (
     action === "delete-offsets" &&
     (flags.topic.length === 0 || flags.group.length !== 1)
   ) {
     throw new UsageError("--delete-offsets needs one --group, and --topic");
   }
-  return connected(context, flags, async (admin) => {
+  const running = connected(context, flags, async (admin) => {
     const call = { context, admin, flags };
+    if (action === "reset-offsets") return await resetOffsets(call, kind);
     if (action === "delete-offsets") {
       return await actions.deleteOffsets(call, flags.group[0]);
     }
@@ -128,7 +140,9 @@ export function runGroupScript<F extends GroupFlags>(
       (await admin.listGroups()).filter(actions.isOwn);
     const ownNames = async () => (await listOwn()).map(({ group }) => group);
     if (action === "list" || flags["all-groups"]) {
-      await checkListing(context, admin, "groups");
+      await noteIfRestricted(context, admin, "groups");
+      const reason = await offlineCoordinators(admin, "groups");
+      if (reason !== null) context.incomplete(reason);
     }
     if (action === "list") {
       const filters = args.flatMap((text) => text.toLowerCase().split(","));
@@ -148,6 +162,25 @@ export function runGroupScript<F extends GroupFlags>(
     context.stopIfIncomplete();
     return await deleteGroups(context, admin, kind, names);
   });
+  return printingFailure(context, running, (error) => failureText(kind, error));
+}
+
+/** What Kafka's tool prints on standard output if an action fails. */
+export function failureText(kind: GroupKind, error: Error): string {
+  return `\nError: Executing ${kind} group command failed due to ${
+    exceptionText(error)
+  }`;
+}
+
+/** The error of `--describe` for one group. */
+export function describeError(group: string, error: Error): Error {
+  return errorNameOf(error) === "GROUP_ID_NOT_FOUND"
+    ? new JavaException(
+      exceptionClass("GROUP_ID_NOT_FOUND"),
+      `Group ${group} not found.`,
+      { cause: error },
+    )
+    : error;
 }
 
 /** A column's heading and width, and whether it is shown. */
@@ -196,7 +229,9 @@ async function deleteGroups(
   names: string[],
 ): Promise<number> {
   const { out } = context;
-  const results = await admin.deleteGroups(names);
+  const results = await admin.deleteGroups(names).catch((error) =>
+    names.map(() => ({ error: asError(error) }))
+  );
   const deleted = names.filter((_, index) => results[index].error === null).map(
     (name) => `'${name}'`,
   ).join(", ");
@@ -225,10 +260,10 @@ async function deleteGroups(
 }
 
 async function resetOffsets(
-  context: CommandContext,
+  call: GroupCall,
   kind: GroupKind,
-  flags: GroupFlags,
 ): Promise<number> {
+  const { context, flags } = call;
   const time = flags["to-datetime"]?.replace(/(T[\d:.]+)$/, "$1Z");
   // For kq a negative offset counts from the end; Kafka moves it to the earliest.
   const offset = flags["to-offset"]?.replace(/^-\d+$/, "0").replace(/^\+/, "");
@@ -249,6 +284,14 @@ async function resetOffsets(
     new: number;
     error?: string;
   }[] = JSON.parse(output);
+  const failures = new Map(
+    changes.flatMap(({ group, error }) =>
+      error === undefined ? [] : [[group, error]]
+    ),
+  );
+  for (const [group, text] of failures) {
+    await printResetFailure(call, kind, group, text);
+  }
   const rows = changes.filter(({ error }) => error === undefined).map((
     each,
   ) => [each.group, each.topic, each.partition, each.new]);
@@ -266,4 +309,27 @@ async function resetOffsets(
       }`,
   );
   return code;
+}
+
+/** @param text The `error` field of `kq offset reset`, which ends in the name of the error code. */
+async function printResetFailure(
+  { context, admin }: GroupCall,
+  kind: GroupKind,
+  group: string,
+  text: string,
+): Promise<void> {
+  const name = /\((\w+)\)$/.exec(text)?.[1] ?? "";
+  if (name === "NON_EMPTY_GROUP") {
+    const [{ value }] = await admin.describeGroups([group]);
+    return await context.out.line(
+      `\nError: Assignments can only be reset if the group '${group}' is inactive, but the current state is ${
+        value?.state ?? "Unknown"
+      }.`,
+    );
+  }
+  const error = Object.hasOwn(errorTable, name)
+    ? new KafkaError(name as ErrorName)
+    : new Error(text);
+  await context.out.line(failureText(kind, error));
+  if (error instanceof KafkaError) context.fail(exceptionText(error));
 }

@@ -1,6 +1,10 @@
 // The output of Kafka's DefaultMessageFormatter.
 
-import { concatBytes, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import {
+  concatBytes,
+  decodeLatin1,
+  encodeUtf8,
+} from "../../core/platform/base/bytes.ts";
 import { formatJavaDouble } from "../../core/platform/base/java_double.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordChunk } from "../../core/client/consumer/fetched_data.ts";
@@ -25,6 +29,17 @@ const DESERIALIZERS: Readonly<
   Double: [8, (view) => formatJavaDouble(view.getFloat64(0))],
 };
 
+/** Printable ASCII stays, except for the backslash. Other bytes become `\xFF`. */
+function escapeBytes(bytes: Uint8Array): Uint8Array {
+  return encodeUtf8(
+    decodeLatin1(bytes).replaceAll(
+      /[^ -~]|\\/g,
+      (byte) =>
+        `\\x${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`,
+    ),
+  );
+}
+
 function deserializerOf(
   className: string | undefined,
 ): (bytes: Uint8Array) => Uint8Array {
@@ -32,6 +47,7 @@ function deserializerOf(
     /^org\.apache\.kafka\.common\.serialization\.(\w+)Deserializer$/.exec(
       className ?? "",
     )?.[1] ?? "";
+  if (name === "Bytes") return escapeBytes;
   if (className !== undefined && !Object.hasOwn(DESERIALIZERS, name)) {
     throw new UsageError(
       `${className}: kq runs no Java classes; kq consume --decode reads Avro, Protobuf and JSON Schema`,

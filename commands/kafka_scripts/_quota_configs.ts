@@ -35,11 +35,29 @@ const ORDER = [
   "producer_byte_rate",
 ];
 
+/** An entity in the output of `--zookeeper`, such as `user-principal 'app', default client-id`. */
+export function zookeeperEntityText(entities: readonly Entity[]): string {
+  // The user comes before the client.
+  return entities.toSorted((a, b) => a.type < b.type ? 1 : -1).map(
+    ({ type, name }) => {
+      const kind = QUOTA_TYPES[type]?.[1] ??
+        (type === "topics" ? "topic" : type);
+      return name === null ? `default ${kind}` : `${kind} '${name}'`;
+    },
+  ).join(", ");
+}
+
 export async function describeQuotas(
   { out }: CommandContext,
   admin: Admin,
   entities: readonly Entity[],
+  isByZookeeper: boolean,
 ): Promise<void> {
+  const zookeeperLines = new Map<string, string[]>();
+  const addToLine = (entity: readonly Entity[], items: readonly string[]) => {
+    const text = zookeeperEntityText(entity);
+    zookeeperLines.set(text, [...zookeeperLines.get(text) ?? [], ...items]);
+  };
   for (const { entity, values } of await admin.describeQuotas()) {
     const isMatch = entity.length === entities.length &&
       entities.every(({ type, name }) =>
@@ -49,6 +67,18 @@ export async function describeQuotas(
         )
       );
     if (!isMatch) continue;
+    if (isByZookeeper) {
+      addToLine(
+        entities.map(({ type }) => ({
+          type,
+          name: entity.find((each) =>
+            each.entityType === QUOTA_TYPES[type][0]
+          )!.entityName,
+        })),
+        Object.entries(values).map((pair) => pair.join("=")),
+      );
+      continue;
+    }
     const names = Object.values(QUOTA_TYPES).flatMap(([type, shown]) =>
       entity.filter(({ entityType }) => entityType === type)
         .map(({ entityName }) =>
@@ -66,17 +96,24 @@ export async function describeQuotas(
     );
   }
   const [{ type, name }] = entities;
-  if (entities.length > 1 || type !== "users") return;
-  for (const user of await admin.listUsers()) {
+  const isUsers = entities.length === 1 && type === "users";
+  for (const user of isUsers ? await admin.listUsers() : []) {
     if (name !== undefined && name !== user.name) continue;
     const credentials = user.credentials.map(({ mechanism, iterations }) =>
       `${mechanism}=iterations=${iterations}`
     );
+    if (isByZookeeper) {
+      addToLine([{ type, name: user.name }], credentials);
+      continue;
+    }
     await out.line(
       `SCRAM credential configs for user-principal '${user.name}' are ${
         credentials.join(", ")
       }`,
     );
+  }
+  for (const [entity, items] of zookeeperLines) {
+    await out.line(`Configs for ${entity} are ${items}`);
   }
 }
 

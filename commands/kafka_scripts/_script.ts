@@ -10,8 +10,13 @@ import { run } from "../../core/tools/cli/run.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { isClientKey } from "../../core/platform/config/client/client_keys.ts";
-import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import {
+  errorNameOf,
+  exceptionText,
+} from "../../core/tools/cli/java_exception.ts";
+import { watchRetries } from "./_failures.ts";
+import { asError } from "../../core/client/client_error.ts";
 
 /** Kafka's tools wait this long for a broker, and start-up scripts rely on it. */
 const TIMEOUT_MS = 60_000;
@@ -60,7 +65,11 @@ export async function connected<T>(
   flags: ServerFlags,
   use: (admin: Admin) => Promise<T>,
 ): Promise<T> {
-  return await withAdminOf(context, await configOf(context, flags), use);
+  return await withAdminOf(
+    context,
+    await configOf(context, flags),
+    (admin) => use(admin).finally(watchRetries(context, admin.cluster)),
+  );
 }
 
 /** @throws {UsageError} Unless exactly one of these flags is given. */
@@ -100,9 +109,9 @@ export function passOn<F>(flags: F, ...names: (keyof F & string)[]): string[] {
   );
 }
 
-/** Runs one of kq's commands on the same cluster, and returns what it printed. */
+/** Runs one of kq's commands on the same cluster, and returns what it printed, or throws its error. */
 export async function callKq(
-  { host, process, table }: CommandContext,
+  { host, process, table, fail }: CommandContext,
   flags: ServerFlags,
   words: readonly string[],
 ): Promise<{ readonly code: number; readonly output: string }> {
@@ -125,8 +134,13 @@ export async function callKq(
       ...passOn(flags, "bootstrap-server", "command-config"),
       `--timeout=${TIMEOUT_MS}ms`,
     ],
-    { host, process: capturing, table },
-  );
+    { host, process: capturing, table, throwsErrors: true },
+  ).catch((error) => {
+    // The output shows what has changed, so the caller needs it.
+    if (chunks.length === 0) throw error;
+    fail(exceptionText(asError(error)));
+    return ExitCode.FAILED;
+  });
   return { code, output: decodeUtf8(concatBytes(chunks)) };
 }
 
@@ -150,24 +164,6 @@ export function table(
   ).join("");
 }
 
-const EXCEPTIONS: Readonly<Record<string, string>> = {
-  TOPIC_ALREADY_EXISTS: "TopicExists",
-  NON_EMPTY_GROUP: "GroupNotEmpty",
-  INVALID_CONFIG: "InvalidConfiguration",
-  INVALID_TOPIC_EXCEPTION: "InvalidTopic",
-};
-
-/** An error with the name of Java's exception, which scripts search for. */
-export function exceptionText(error: Error): string {
-  if (!(error instanceof KafkaError)) return error.message;
-  const name = EXCEPTIONS[error.errorName] ??
-    error.errorName.replace(/_FAILED$/, "").toLowerCase().replaceAll(
-      /(?:^|_)(.)/g,
-      (_, first) => first.toUpperCase(),
-    );
-  return `org.apache.kafka.common.errors.${name}Exception: ${error.message}`;
-}
-
 /** @throws The first error of these results. */
 export function expectAll(
   results: readonly { readonly error: Error | null }[],
@@ -186,9 +182,9 @@ export function exitCodeOfPrinted(
 ): number {
   const failed = results.find(({ error }) =>
     error &&
-    !(error instanceof KafkaError && error.errorName === "GROUP_ID_NOT_FOUND")
+    errorNameOf(error) !== "GROUP_ID_NOT_FOUND"
   );
-  if (failed === undefined) return ExitCode.DONE;
-  context.fail(exceptionText(failed.error!));
-  return ExitCode.FAILED;
+  const error = (failed ?? results.find(({ error }) => error))?.error;
+  if (error) context.fail(exceptionText(error));
+  return failed === undefined ? ExitCode.DONE : ExitCode.FAILED;
 }

@@ -1,6 +1,6 @@
 // The --zookeeper flag of Kafka's scripts before 3.0, which older health checks, init
 // containers and Testcontainers still pass. kq looks up a broker there and sends its
-// requests to that broker, so ACLs apply.
+// requests to that broker, so ACLs apply. The output is that of Kafka 2.8.
 
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
@@ -43,8 +43,20 @@ export async function connectedByEither<T>(
   flags: Flags,
   use: (admin: Admin) => Promise<T>,
 ): Promise<T> {
+  return await connected(
+    context,
+    await withBootstrapServer(context, flags),
+    use,
+  );
+}
+
+/** Sets `--bootstrap-server` to the brokers that are registered at `--zookeeper`, if that is given. */
+export async function withBootstrapServer<F extends Flags>(
+  context: CommandContext,
+  flags: F,
+): Promise<F> {
   const { zookeeper } = flags;
-  if (zookeeper === undefined) return await connected(context, flags, use);
+  if (zookeeper === undefined) return flags;
   if (flags["bootstrap-server"] !== undefined) {
     throw new UsageError(
       "--zookeeper and --bootstrap-server are mutually exclusive",
@@ -81,10 +93,10 @@ export async function connectedByEither<T>(
       `the brokers at ${zookeeper} have no ${protocol} listener. Pass the client settings with --command-config`,
     );
   }
-  return await connected(context, {
+  return {
     ...flags,
     "bootstrap-server": usable.map(formatAddress).join(","),
-  }, use);
+  };
 }
 
 async function registeredEndpoints(znodes: ZnodeClient) {

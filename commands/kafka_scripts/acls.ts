@@ -3,7 +3,6 @@
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import type { Admin } from "../../core/client/admin.ts";
 import type {
   AclEntry,
   AclFilter,
@@ -29,6 +28,11 @@ import {
   text,
   texts,
 } from "./_script.ts";
+import { exceptionText } from "../../core/tools/cli/java_exception.ts";
+import { printingFailure } from "./_failures.ts";
+import type { AclAdmin } from "./_acl_znodes.ts";
+import { zkTlsFlags } from "../../core/tools/zookeeper/zk_tls.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 const ANY = 1;
 const PATTERN_TYPES = { Any: ANY, Match: 2, ...patternTypes };
@@ -59,6 +63,13 @@ const FLAGS = {
   "principal": texts("With --list: only the ACLs of this principal"),
   "force": on("Do not ask for confirmation"),
   ...serverFlags,
+  "authorizer-properties": texts(
+    "In place of --bootstrap-server: zookeeper.connect=HOST:PORT",
+  ),
+  "authorizer": text(
+    "With --authorizer-properties: Kafka's AclAuthorizer or SimpleAclAuthorizer",
+  ),
+  ...zkTlsFlags,
 } as const;
 
 type Flags = FlagValues<typeof FLAGS>;
@@ -97,11 +108,21 @@ export default command({
     if (
       flags.consumer && (flags.topic.length === 0 || flags.group.length === 0)
     ) throw new UsageError("--consumer needs --topic and --group");
-    return connected(
+    const act = async (admin: AclAdmin) => {
+      await ({ add, remove, list })[action](context, admin, flags, resources);
+      if (usesZnodes(flags) && action !== "list") {
+        await list(context, admin, flags, resources);
+      }
+    };
+    const running = usesZnodes(flags)
+      ? import("./_acl_znodes.ts").then(({ withAclZnodes }) =>
+        withAclZnodes(context, flags, act)
+      )
+      : connected(context, flags, act);
+    return printingFailure(
       context,
-      flags,
-      (admin) =>
-        ({ add, remove, list })[action](context, admin, flags, resources),
+      running,
+      (error) => `Error while executing ACL command: ${exceptionText(error)}`,
     );
   },
 });
@@ -207,27 +228,40 @@ function constant(
 function resourceText(
   { resourceType, resourceName, resourcePatternType }: Resource,
 ): string {
-  return `\`ResourcePattern(resourceType=${
+  return `ResourcePattern(resourceType=${
     constant(resourceTypes, resourceType)
   }, name=${resourceName}, patternType=${
     constant(PATTERN_TYPES, resourcePatternType)
-  })\``;
+  })`;
 }
 
-function entriesText(entries: readonly AclEntry[]): string {
-  return entries.map(({ principal, host, operation, permissionType }) =>
-    `\t(principal=${principal}, host=${host}, operation=${
-      constant(operations, operation)
-    }, permissionType=${constant(permissions, permissionType)})\n`
-  ).join("");
+function entryText(
+  { principal, host, operation, permissionType }: AclEntry,
+): string {
+  return `(principal=${principal}, host=${host}, operation=${
+    constant(operations, operation)
+  }, permissionType=${constant(permissions, permissionType)})`;
 }
+
+function bindingText(entry: AclEntry): string {
+  return `(pattern=${resourceText(entry)}, entry=${entryText(entry)})`;
+}
+
+function entriesText(entries: readonly AclEntry[], flags: Flags): string {
+  return entries.map((entry) => `\t${entryText(entry)}`).join("\n") +
+    (usesZnodes(flags) ? " \n" : "\n");
+}
+
+/** The output is then that of Kafka 2.8. */
+const usesZnodes = (flags: Flags) =>
+  flags.authorizer !== undefined || flags["authorizer-properties"].length > 0;
 
 const hasPrincipals = (flags: Flags) =>
   flags["allow-principal"].length + flags["deny-principal"].length > 0;
 
 async function add(
   { out }: CommandContext,
-  admin: Admin,
+  admin: AclAdmin,
   flags: Flags,
   resources: readonly Resource[],
 ): Promise<void> {
@@ -235,21 +269,37 @@ async function add(
     throw new UsageError("--add needs --allow-principal or --deny-principal");
   }
   for (
-    const entries of resources.map((resource) => entriesOf(flags, resource))
+    const wanted of resources.map((resource) => entriesOf(flags, resource))
   ) {
-    if (entries.length === 0) continue;
-    await out.line(
-      `Adding ACLs for resource ${resourceText(entries[0])}: \n ${
-        entriesText(entries)
-      }`,
-    );
-    expectAll((await admin.createAcls(entries)).map((error) => ({ error })));
+    if (wanted.length === 0) continue;
+    const { resourceType, resourceName, resourcePatternType } = wanted[0];
+    const resource = { resourceType, resourceName, resourcePatternType };
+    // If this fails, the request that adds the ACLs reports why.
+    const present = usesZnodes(flags)
+      ? []
+      : await admin.describeAcls(filterOf(resource)).catch((error) => {
+        if (error instanceof KafkaError) return [];
+        throw error;
+      });
+    const texts = new Set(present.map(bindingText));
+    for (const text of wanted.map(bindingText)) {
+      if (texts.has(text)) await out.line(`Acl ${text} already exists.`);
+    }
+    const entries = wanted.filter((entry) => !texts.has(bindingText(entry)));
+    if (entries.length > 0) {
+      await out.line(
+        `Adding ACLs for resource \`${resourceText(resource)}\`: \n ${
+          entriesText(entries, flags)
+        }`,
+      );
+    }
+    expectAll((await admin.createAcls(wanted)).map((error) => ({ error })));
   }
 }
 
 async function remove(
   context: CommandContext,
-  admin: Admin,
+  admin: AclAdmin,
   flags: Flags,
   resources: readonly Resource[],
 ): Promise<void> {
@@ -257,12 +307,12 @@ async function remove(
     const entries = hasPrincipals(flags) ? entriesOf(flags, resource) : null;
     const what = entries === null
       ? "all ACLs"
-      : `these ACLs:\n${entriesText(entries)}`;
+      : `these ACLs:\n${entriesText(entries, flags)}`;
     if (
       !flags.force &&
       !await isConfirmed(
         context,
-        `Remove ${what} from resource filter ${resourceText(resource)}?`,
+        `Remove ${what} from resource filter \`${resourceText(resource)}\`?`,
       )
     ) continue;
     for (const each of entries ?? [resource]) {
@@ -283,7 +333,7 @@ function isConfirmed(
 
 async function list(
   { out }: CommandContext,
-  admin: Admin,
+  admin: AclAdmin,
   flags: Flags,
   resources: readonly Resource[],
 ): Promise<void> {
@@ -303,7 +353,9 @@ async function list(
     );
     for (const [resource, entries] of Map.groupBy(shown, resourceText)) {
       await out.line(
-        `Current ACLs for resource ${resource}:\n${entriesText(entries)}`,
+        `Current ACLs for resource \`${resource}\`:${
+          usesZnodes(flags) ? " \n " : "\n"
+        }${entriesText(entries, flags)}`,
       );
     }
   }

@@ -7,6 +7,10 @@ import {
   OWN_API_KEY_MIN,
 } from "../../core/platform/wire/kafka/api_keys.ts";
 import { connected, serverFlags } from "./_script.ts";
+import {
+  exceptionText,
+  withKeyWords,
+} from "../../core/tools/cli/java_exception.ts";
 
 const range = (min: number, max: number) =>
   min === max ? `${min}` : `${min} to ${max}`;
@@ -22,7 +26,11 @@ export default command({
       context,
       flags,
       (admin) => admin.apiVersions(),
-    );
+    ).catch((error) => {
+      throw withKeyWords(error, {
+        REQUEST_TIMED_OUT: "Request METADATA failed on brokers",
+      });
+    });
     for (const { node: { host, port, id, rack }, error, apis } of brokers) {
       const lines = apis.filter(({ key }) => key < OWN_API_KEY_MIN).sort((
         a,
@@ -38,7 +46,7 @@ export default command({
       });
       const result = error === null
         ? `(\n${lines.join(",\n")}\n)`
-        : `ERROR: ${error.message}`;
+        : `ERROR: ${exceptionText(error)}`;
       await context.out.line(
         `${host}:${port} (id: ${id} rack: ${rack} isFenced: false) -> ${result}`,
       );

@@ -2,7 +2,7 @@
 
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import { readNamedFile } from "../../core/tools/cli/read_text.ts";
+import { readFileOrPipe } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   type Admin,
@@ -18,12 +18,12 @@ import {
   describeQuotas,
   type Entity,
   QUOTA_TYPES,
+  zookeeperEntityText,
 } from "./_quota_configs.ts";
-import { actionOf, expectAll, on, text, texts } from "./_script.ts";
+import { actionOf, on, text, texts } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
-import { checkDeletedConfigs } from "../../core/tools/configs/unknown_configs.ts";
-import { type ConfigChange } from "../../core/client/admin/types.ts";
-import { warnOfRetention } from "../../core/tools/configs/retention_cost.ts";
+import { errorNameOf } from "../../core/tools/cli/java_exception.ts";
+import { alterConfigs } from "./_alter_configs.ts";
 
 /** By entity type: the resource type, and the source of its own settings. */
 const RESOURCES: Readonly<
@@ -90,7 +90,7 @@ export default command({
   examples: [
     "kq kafka-configs.sh --bootstrap-server localhost:9092 --alter --topic orders --add-config retention.ms=3600000",
   ],
-  run(context, { flags, argv = [] }) {
+  async run(context, { flags, argv = [] }) {
     const action = actionOf(flags, ["describe", "alter"]);
     const entities = entitiesOf(flags, argv);
     const hasQuotas = entities.every(({ type }) =>
@@ -107,7 +107,7 @@ export default command({
         }), or users and clients`,
       );
     }
-    const changes = action === "alter" ? changesOf(context, flags) : null;
+    const changes = action === "alter" ? await changesOf(context, flags) : null;
     // The brokers' own user must exist before they can start.
     if (
       flags.zookeeper !== undefined && changes !== null &&
@@ -123,17 +123,29 @@ export default command({
           );
           const users = await UserZnodes.open(host, znodes);
           await alterCredentials(users, entities, changes);
-          await context.out.line(completion(entities[0]));
+          await context.out.line(completion(entities, flags));
         },
       );
     }
     return connectedByEither(context, flags, async (admin) => {
       if (changes !== null) {
-        return await alter(context, admin, entities, changes);
+        await alter(context, admin, entities, changes);
+        return await context.out.line(completion(entities, flags));
       }
       await (hasQuotas
-        ? describeQuotas(context, admin, entities)
-        : describe(context, admin, entities[0], flags.all));
+        ? describeQuotas(
+          context,
+          admin,
+          entities,
+          flags.zookeeper !== undefined,
+        )
+        : describe(context, admin, entities[0], flags));
+    }).catch((error) => {
+      // Kafka's tool adds its arguments, which may contain a password.
+      if (errorNameOf(error) !== null) {
+        context.note("Error while executing config command");
+      }
+      throw error;
     });
   },
 });
@@ -172,15 +184,15 @@ function entitiesOf(flags: Flags, argv: readonly string[]): Entity[] {
 }
 
 /** `null` deletes a setting. */
-function changesOf(
+async function changesOf(
   context: CommandContext,
   flags: Flags,
-): Map<string, string | null> {
+): Promise<Map<string, string | null>> {
   const path = flags["add-config-file"];
   const changes = new Map<string, string | null>(
     path === undefined
       ? []
-      : parseProperties(readNamedFile(context, path), path).texts,
+      : parseProperties(await readFileOrPipe(context, path), path).texts,
   );
   // Commas in square brackets belong to the value.
   for (const item of flags["add-config"]?.split(/,(?![^[]*\])/) ?? []) {
@@ -219,21 +231,17 @@ async function alter(
     await alterQuotas(admin, entities, changes);
   } else {
     const resource = { type: RESOURCES[type][0], name: name ?? "" };
-    const list = [...changes].map(([name, value]): ConfigChange => ({
-      name,
-      value,
-      operation: value === null ? "delete" : "set",
-    }));
-    await checkDeletedConfigs(context, admin, [resource], list);
-    await warnOfRetention(context, admin, [{ resource, changes: list }]);
-    expectAll(
-      await admin.incrementalAlterConfigs([{ resource, changes: list }]),
-    );
+    await alterConfigs(context, admin, resource, changes);
   }
-  await context.out.line(completion(entities[0]));
 }
 
-function completion({ type, name }: Entity): string {
+function completion(entities: readonly Entity[], flags: Flags): string {
+  if (flags.zookeeper !== undefined) {
+    return `Completed updating config for entity: ${
+      zookeeperEntityText(entities)
+    }.`;
+  }
+  const [{ type, name }] = entities;
   return name === null
     ? `Completed updating default config for ${type} in the cluster.`
     : `Completed updating config for ${type.slice(0, -1)} ${name}.`;
@@ -243,7 +251,7 @@ async function describe(
   { out }: CommandContext,
   admin: Admin,
   { type, name }: Entity,
-  isAll: boolean,
+  { all: isAll, zookeeper }: Flags,
 ): Promise<void> {
   const [resourceType, ownSource] = RESOURCES[type];
   const kind = type.slice(0, -1);
@@ -260,14 +268,23 @@ async function describe(
       continue;
     }
     if (error !== null) throw error;
+    const shown = entries.filter(({ source }) =>
+      isAll || name === "" || source === ownSource
+    ).sort((a, b) => a.name < b.name ? -1 : 1);
+    if (zookeeper !== undefined && !isAll) {
+      const entity = zookeeperEntityText([{ type, name: name || null }]);
+      await out.line(
+        `Configs for ${entity} are ${
+          shown.map(({ name, value }) => `${name}=${value}`)
+        }`,
+      );
+      continue;
+    }
     await out.line(
       name === ""
         ? `Default configs for ${type} in the cluster are:`
         : `${isAll ? "All" : "Dynamic"} configs for ${kind} ${name} are:`,
     );
-    const shown = entries.filter(({ source }) =>
-      isAll || name === "" || source === ownSource
-    ).sort((a, b) => a.name < b.name ? -1 : 1);
     for (const { name, value, isSensitive, synonyms } of shown) {
       const others = synonyms.map((each) =>
         `${SOURCES[each.source]}:${each.name}=${each.value}`

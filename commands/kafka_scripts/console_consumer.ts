@@ -29,6 +29,12 @@ import {
 } from "./_script.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
+import {
+  errorNameOf,
+  exceptionText,
+} from "../../core/tools/cli/java_exception.ts";
+import { clientDenial, CONSUMER_FAILURE, watchRetries } from "./_failures.ts";
+import { serverOrZookeeperFlags, withBootstrapServer } from "./_zookeeper.ts";
 
 const POLL_MS = 500;
 /**
@@ -60,7 +66,8 @@ const FLAGS = {
     ...texts("A consumer setting, KEY=VALUE"),
     also: ["consumer-property"],
   },
-  ...serverFlags,
+  "new-consumer": on("Has no effect"),
+  ...serverOrZookeeperFlags,
   "command-config": {
     ...serverFlags["command-config"],
     also: ["consumer.config"],
@@ -82,7 +89,11 @@ export default command({
     const format = flags["skip-message-on-error"]
       ? skipping(context, strict)
       : strict;
-    const config = await configOf(context, flags, flags["command-property"]);
+    const config = await configOf(
+      context,
+      await withBootstrapServer(context, flags),
+      flags["command-property"],
+    );
     if (config.get("client.id") === "kq") {
       config.set("client.id", "console-consumer");
     }
@@ -107,6 +118,7 @@ export default command({
       { isBulk: true, ...!commits && { commitsStart: false } },
     );
     const loop = new PrintLoop(context, consumer, commits);
+    const endWatch = watchRetries(context, consumer.cluster, flags.topic);
     try {
       if (flags.partition !== undefined) {
         assign(consumer, flags, flags.partition);
@@ -121,7 +133,22 @@ export default command({
         });
       }
       await loop.run(flags, format);
+    } catch (error) {
+      if (errorNameOf(error) === null) throw error;
+      const denial = clientDenial(
+        error,
+        flags.topic ?? flags.include!,
+        config.get("group.id"),
+      );
+      context.fail(`${CONSUMER_FAILURE}: ${exceptionText(denial)}`);
+      // Scripts rely on Kafka's exit code 0 after --timeout-ms, also for a topic that they may not describe.
+      const isHidden = errorNameOf(error) === "TOPIC_AUTHORIZATION_FAILED" &&
+        consumer.assignment.length === 0;
+      return isHidden && (flags["timeout-ms"] ?? -1) >= 0
+        ? ExitCode.DONE
+        : ExitCode.FAILED;
     } finally {
+      endWatch();
       await loop.commit().finally(() => consumer.close());
       context.note(`Processed a total of ${loop.count} messages`);
     }
@@ -220,7 +247,7 @@ class PrintLoop {
             this.#context.incomplete(blocked[0].reason.message);
           } else if (wait !== null) this.#context.note(`waiting: ${wait.text}`);
           return fail(
-            `org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
+            `${CONSUMER_FAILURE}: org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
           );
         }
       }

@@ -12,15 +12,7 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
-import {
-  configOf,
-  exceptionText,
-  on,
-  required,
-  serverFlags,
-  text,
-  texts,
-} from "./_script.ts";
+import { configOf, on, required, serverFlags, text, texts } from "./_script.ts";
 import {
   ByteScanner,
   indexOf,
@@ -35,6 +27,15 @@ import { withLineFeeds } from "../../core/tools/cli/formats/text_stream.ts";
 import type { Receipt } from "../../core/client/producer/producer_record.ts";
 import { BulkProducer } from "../../core/tools/records/bulk_producer.ts";
 import { stdinChunks } from "../../core/tools/records/input_chunks.ts";
+import {
+  errorNameOf,
+  exceptionClass,
+  exceptionText,
+  JavaException,
+  withKeyWords,
+} from "../../core/tools/cli/java_exception.ts";
+import { clientDenial, watchRetries } from "./_failures.ts";
+import { ClusterUnreachableError } from "../../core/client/client_error.ts";
 
 /** Flags that set a producer setting. */
 const SETTINGS = {
@@ -117,6 +118,7 @@ export default command({
     let failure: Error | null = null;
     const receipt: Receipt = (error) => void (failure ??= error);
     receipt.onWritten = () => {};
+    const endWatch = watchRetries(context, writer.producer.cluster, topic);
     try {
       while (failure === null) {
         let record: ReturnType<LineReader["next"]> | null = lines.next();
@@ -138,13 +140,37 @@ export default command({
         }
       }
     } finally {
-      await writer.producer.close();
+      await writer.producer.close().finally(endWatch);
     }
     if (failure === null) return ExitCode.DONE;
-    context.fail(`cannot produce to ${topic}: ${exceptionText(failure)}`);
+    context.fail(
+      `ERROR Error when sending message to topic ${topic}: ${
+        sendFailureText(failure, topic, config)
+      }`,
+    );
     return ExitCode.FAILED;
   },
 });
+
+function sendFailureText(
+  error: Error,
+  topic: string,
+  config: ReadonlyMap<string, string>,
+): string {
+  const name = errorNameOf(error);
+  const text = exceptionText(withKeyWords(clientDenial(error, topic), {
+    MESSAGE_TOO_LARGE: "The record is larger than the max message size.",
+  }));
+  const lacksMetadata = name === "UNKNOWN_TOPIC_OR_PARTITION" ||
+    name === "REQUEST_TIMED_OUT" && error instanceof ClusterUnreachableError;
+  return lacksMetadata
+    ? `${
+      exceptionClass("REQUEST_TIMED_OUT")
+    }: Topic ${topic} not present in metadata after ${
+      config.get("max.block.ms")
+    } ms. Caused by: ${text}`
+    : text;
+}
 
 function promptedInput(context: CommandContext): ReadChunk {
   const { process: own, out } = context;
@@ -193,7 +219,8 @@ function lineParser(
         return [part.subarray(0, at), part.subarray(at + marks[name].length)];
       }
       if (isLenient) return [null, part];
-      throw new Error(
+      throw new JavaException(
+        "org.apache.kafka.common.KafkaException",
         `No ${name} found on line number ${number}: '${decodeUtf8Lossy(line)}'`,
       );
     };

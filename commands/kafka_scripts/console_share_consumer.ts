@@ -15,6 +15,12 @@ import {
   texts,
   whole,
 } from "./_script.ts";
+import {
+  errorNameOf,
+  exceptionText,
+} from "../../core/tools/cli/java_exception.ts";
+import { clientDenial, CONSUMER_FAILURE } from "./_failures.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 const NAME = "console-share-consumer";
 
@@ -58,11 +64,12 @@ export default command({
     if (config.get("client.id") === "kq") config.set("client.id", NAME);
     const limitOf = (value = -1) => value < 0 ? Infinity : value;
     const idleMs = limitOf(flags["timeout-ms"]);
+    const group = flags.group ?? config.get("group.id") ?? NAME;
     let count = 0;
     try {
       const { isIdle } = await printShareRecords(context, {
         config,
-        group: flags.group ?? config.get("group.id") ?? NAME,
+        group,
         topics: [topic],
         fromBeginning: false,
         untilEmpty: false,
@@ -88,9 +95,17 @@ export default command({
       });
       if (isIdle) {
         context.fail(
-          `org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
+          `${CONSUMER_FAILURE}: org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
         );
       }
+    } catch (error) {
+      if (errorNameOf(error) === null) throw error;
+      context.fail(
+        `${CONSUMER_FAILURE}: ${
+          exceptionText(clientDenial(error, topic, group))
+        }`,
+      );
+      return ExitCode.FAILED;
     } finally {
       context.note(`Processed a total of ${count} messages`);
     }

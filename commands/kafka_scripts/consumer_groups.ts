@@ -9,24 +9,21 @@ import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {
   assignmentText,
   coordinatorText,
+  describeError,
+  failureText,
   GROUP_FLAGS,
   type GroupCall,
   runGroupScript,
   statusText,
   tableWith,
 } from "./_groups.ts";
-import {
-  exceptionText,
-  exitCodeOfPrinted,
-  expectAll,
-  on,
-  table,
-} from "./_script.ts";
-import { warnIfHidden } from "../../core/tools/access/visibility.ts";
+import { exitCodeOfPrinted, expectAll, on, table } from "./_script.ts";
+import { noteIfRestricted } from "./_failures.ts";
 
 const FLAGS = {
   ...GROUP_FLAGS,
   "type": on("With --list: the types, or groups of these (classic,consumer)"),
+  "new-consumer": on("Has no effect"),
 } as const;
 
 const TYPES = ["classic", "consumer"];
@@ -86,15 +83,11 @@ async function describe(
 ): Promise<number> {
   const { out, note } = context;
   const results = await offsetLags(admin, names, "skip");
-  await warnIfHidden(context, admin, "topics");
+  await noteIfRestricted(context, admin, "topics");
   for (const result of results) {
     if (result.error !== null) {
-      const reason = exceptionText(result.error).replace(
-        / does not exist$/,
-        " not found.",
-      );
       await out.line(
-        `\nError: Executing consumer group command failed due to ${reason}`,
+        failureText("consumer", describeError(result.name, result.error)),
       );
       continue;
     }
@@ -131,7 +124,11 @@ async function describe(
   return exitCodeOfPrinted(
     context,
     results.flatMap((each): Results =>
-      each.error === null && showsLag ? each.partitions : [each]
+      each.error !== null
+        ? [{ error: describeError(each.name, each.error) }]
+        : showsLag
+        ? each.partitions
+        : []
     ),
   );
 }

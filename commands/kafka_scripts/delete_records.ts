@@ -10,12 +10,12 @@ import {
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   connected,
-  exceptionText,
   exitCodeOfPrinted,
   required,
   serverFlags,
   text,
 } from "./_script.ts";
+import { exceptionText } from "../../core/tools/cli/java_exception.ts";
 
 export default command({
   args: [],

@@ -6,8 +6,9 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
-import { connected, exceptionText, on, serverFlags, text } from "./_script.ts";
-import { warnIfHidden } from "../../core/tools/access/visibility.ts";
+import { connected, on, serverFlags, text, whole } from "./_script.ts";
+import { exceptionText } from "../../core/tools/cli/java_exception.ts";
+import { noteIfRestricted } from "./_failures.ts";
 
 /** The special timestamps of ListOffsets: -1, -2 and so on. */
 const TIMES = [
@@ -29,6 +30,8 @@ export default command({
     ),
     "time": text(`A timestamp, or one of ${TIMES.join(", ")} (default latest)`),
     "exclude-internal-topics": on("Leave out internal topics"),
+    "offsets": whole("Has no effect"),
+    "max-wait-ms": whole("Has no effect"),
     ...serverFlags,
     "bootstrap-server": {
       ...serverFlags["bootstrap-server"],
@@ -54,7 +57,7 @@ export default command({
       const topics = await admin.listTopics({
         includeInternal: !flags["exclude-internal-topics"],
       });
-      await warnIfHidden(context, admin, "topics");
+      await noteIfRestricted(context, admin, "topics");
       const queries = inOrder(
         topics.flatMap(({ name, partitionCount }) =>
           Array.from(
@@ -65,7 +68,7 @@ export default command({
       );
       if (queries.length === 0) {
         context.fail(
-          "Could not match any topic-partitions with the specified filters",
+          "Error occurred: Could not match any topic-partitions with the specified filters",
         );
         return ExitCode.FAILED;
       }
@@ -86,7 +89,7 @@ export default command({
 
 /** `PATTERN`, `PATTERN:N` or `PATTERN:FROM-TO`, where the range excludes its end. */
 function filterOf(spec: string): (place: TopicPartition) => boolean {
-  const [whole, topic, from, dash, to] = /^(.*?)(?::(\d*)(-?)(\d*))?$/.exec(
+  const [, topic, from, dash, to] = /^(.*?)(?::(\d*)(-?)(\d*))?$/.exec(
     spec.trim(),
   )!;
   const pattern = topicPattern(topic || ".*");
@@ -94,7 +97,9 @@ function filterOf(spec: string): (place: TopicPartition) => boolean {
   const end = dash ? Number(to || Infinity) : from ? start + 1 : Infinity;
   if (topic.includes(":") && !topic.includes("(?:")) {
     throw new UsageError(
-      `expected TOPIC:PARTITION or TOPIC:FROM-TO, got ${JSON.stringify(whole)}`,
+      `expected TOPIC:PARTITION or TOPIC:FROM-TO, got ${
+        JSON.stringify(spec.trim())
+      }`,
     );
   }
   return (place) =>

@@ -12,13 +12,23 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import {
   actionOf,
   connected,
-  exceptionText,
   on,
   required,
   serverFlags,
   text,
   whole,
 } from "./_script.ts";
+import {
+  errorNameOf,
+  exceptionText,
+  withKeyWords,
+} from "../../core/tools/cli/java_exception.ts";
+import { printingFailure } from "./_failures.ts";
+
+const FAILURES: Readonly<Record<string, string>> = {
+  CLUSTER_AUTHORIZATION_FAILED: "Not authorized to perform leader election",
+  REQUEST_TIMED_OUT: "Timeout waiting for election results",
+};
 
 export default command({
   args: [],
@@ -55,11 +65,19 @@ export default command({
       : partitionsOf(await readText(context, path), path).map((item) =>
         placeOf(item, path)
       );
-    const results = await connected(
+    const electing = connected(
       context,
       flags,
       (admin) => admin.electLeaders(type, partitions),
     );
+    const results = await printingFailure(
+      context,
+      electing,
+      (error) => FAILURES[errorNameOf(error) ?? ""],
+    )
+      .catch((error) => {
+        throw withKeyWords(error, FAILURES);
+      });
     const election = `leader election (${type.toUpperCase()})`;
     const elected = results.filter(({ error }) => error === null);
     const unneeded = results.filter(({ error }) =>
@@ -84,12 +102,18 @@ export default command({
       );
     }
     for (const each of failed) {
-      context.note(
+      await out.line(
         `Error completing ${election} for partition: ${partitionKey(each)}: ${
           exceptionText(each.error!)
         }`,
       );
     }
-    return failed.length === 0 ? ExitCode.DONE : ExitCode.FAILED;
+    if (failed.length === 0) return ExitCode.DONE;
+    context.fail(
+      `${failed.length} replica(s) could not be elected: ${
+        exceptionText(failed[0].error!)
+      }`,
+    );
+    return ExitCode.FAILED;
   },
 });

@@ -6,12 +6,12 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import {
   actionOf,
   connected,
-  exceptionText,
   expectAll,
   on,
   serverFlags,
   text,
 } from "./_script.ts";
+import { exceptionText } from "../../core/tools/cli/java_exception.ts";
 
 export default command({
   args: [],
@@ -34,7 +34,16 @@ export default command({
     const results = await connected(
       context,
       flags,
-      (admin) => admin.describeLogDirs({ brokers: ids }),
+      async (admin) => {
+        const live = (await admin.describeCluster()).nodes.map(({ id }) => id);
+        const unknown = ids?.filter((id) => !live.includes(id)) ?? [];
+        if (unknown.length > 0) {
+          throw new Error(
+            `ERROR: The given brokers do not exist from --broker-list: ${unknown}. Online brokers: ${live}`,
+          );
+        }
+        return await admin.describeLogDirs({ brokers: ids });
+      },
     );
     expectAll(results);
     const brokers = results.map(({ brokerId, directories }) => ({

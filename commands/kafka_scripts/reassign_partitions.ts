@@ -25,10 +25,16 @@ import {
   on,
   passOn,
   required,
-  serverFlags,
   text,
 } from "./_script.ts";
 import { ThrottleConfigs } from "../../core/tools/reassignment/throttle_configs.ts";
+import {
+  exceptionText,
+  withKeyWords,
+} from "../../core/tools/cli/java_exception.ts";
+import { printingFailure } from "./_failures.ts";
+import { serverOrZookeeperFlags, withBootstrapServer } from "./_zookeeper.ts";
+import { RejectedPlanError } from "../../core/tools/cli/usage_error.ts";
 
 const FLAGS = {
   "generate": on("Propose a reassignment"),
@@ -47,7 +53,7 @@ const FLAGS = {
   "additional": on("Start although other reassignments are in progress"),
   "preserve-throttles": on("Keep the throttles"),
   "timeout": text("Has no effect"),
-  ...serverFlags,
+  ...serverOrZookeeperFlags,
 } as const;
 
 type Flags = FlagValues<typeof FLAGS>;
@@ -99,7 +105,11 @@ const ACTIONS = {
     const { topics } = JSON.parse(await readText(context, path)) as {
       topics: { topic: string }[];
     };
-    const current = await assignmentOf(admin, topics.map(({ topic }) => topic));
+    const current = await assignmentOf(
+      admin,
+      flags,
+      topics.map(({ topic }) => topic),
+    );
     const proposed = current.map((each) => ({
       ...each,
       replicas: moves.get(partitionKey(each)) ?? each.replicas,
@@ -116,8 +126,9 @@ const ACTIONS = {
     const { out } = context;
     const plan = await planOf(context, flags);
     const planned = new Set(plan.map(partitionKey));
-    const current = (await assignmentOf(admin, plan.map(({ topic }) => topic)))
-      .filter((each) => planned.has(partitionKey(each)));
+    const current =
+      (await assignmentOf(admin, flags, plan.map(({ topic }) => topic)))
+        .filter((each) => planned.has(partitionKey(each)));
     const { code, output } = await callKq(context, flags, [
       "reassign",
       "execute",
@@ -129,7 +140,11 @@ const ACTIONS = {
         "replica-alter-log-dirs-throttle",
         "additional",
       ),
-    ]);
+    ]).catch(async (error) => {
+      throw error instanceof RejectedPlanError
+        ? new Error(await rejectionWords(admin, flags, plan) + error.message)
+        : error;
+    });
     // With output, a part of the plan may have started, and needs the rollback plan.
     if (code !== ExitCode.DONE && output === "") return code;
     await out.line(
@@ -177,6 +192,7 @@ const ACTIONS = {
     })[] = JSON.parse(output);
     // kq reassign verify has printed the error for the others.
     const known = rows.filter(({ state }) => state !== "unknown");
+    const done = flags.zookeeper === undefined ? "completed" : "complete";
     await context.out.line("Status of partition reassignment:");
     for (const row of inOrder(known)) {
       await context.out.line(
@@ -189,11 +205,11 @@ const ACTIONS = {
               : `replica set is ${row.replicas ?? ""} rather than ${row.wanted}`
           }.`
           : `Reassignment of partition ${partitionKey(row)} is ${
-            row.state === "done" ? "completed" : "still in progress"
+            row.state === "done" ? done : "still in progress"
           }.`,
       );
     }
-    await context.out.line("");
+    if (flags.zookeeper === undefined) await context.out.line("");
     if (known.length < rows.length) return ExitCode.FAILED;
     if (!rows.some(({ state }) => state === "moving")) {
       await clearThrottles(context, admin, flags, rows);
@@ -251,7 +267,14 @@ export default command({
     const action: Action = ACTIONS[
       actionOf(flags, ["generate", "execute", "verify", "cancel", "list"])
     ];
-    return connected(context, flags, (admin) => action(context, admin, flags));
+    const running = withBootstrapServer(context, flags).then((flags) =>
+      connected(context, flags, (admin) => action(context, admin, flags))
+    );
+    return printingFailure(
+      context,
+      running,
+      (error) => `Error: ${exceptionText(error)}`,
+    );
   },
 });
 
@@ -267,15 +290,39 @@ async function planOf(
   );
 }
 
+/** Kafka's key words for why a plan cannot start; empty if only kq rejects it. */
+async function rejectionWords(
+  admin: Admin,
+  flags: Flags,
+  plan: readonly Reassignment[],
+): Promise<string> {
+  if (
+    !flags.additional && (await admin.listPartitionReassignments()).length > 0
+  ) {
+    return "Cannot execute because there is an existing partition assignment. ";
+  }
+  const unknown = plan.flatMap(({ replicas }) => replicas).find((id) =>
+    !admin.cluster.metadata.nodes.has(id)
+  );
+  return unknown === undefined ? "" : `Unknown broker id ${unknown}. `;
+}
+
 async function assignmentOf(
   admin: Admin,
+  flags: Flags,
   topics: readonly string[],
 ): Promise<Reassignment[]> {
-  const partitions = inOrder(
-    (await admin.describeTopics([...new Set(topics)])).flatMap(
-      (topic) => topic.partitions,
-    ),
-  );
+  const described = await admin.describeTopics([...new Set(topics)]);
+  for (const { name, error } of described) {
+    if (error === null) continue;
+    throw withKeyWords(error, {
+      UNKNOWN_TOPIC_OR_PARTITION: `Topic ${name} not found.`,
+    });
+  }
+  const partitions = inOrder(described.flatMap((topic) => topic.partitions));
+  if (flags.zookeeper !== undefined) {
+    return partitions.map((each) => ({ ...each, logDirs: [] }));
+  }
   const paths = new Map(
     (await admin.describeLogDirs({ partitions })).flatMap((
       { brokerId, directories },

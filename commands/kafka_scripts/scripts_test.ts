@@ -70,7 +70,7 @@ Deno.test("a script exits with 1 on every failure, and names Java's exception", 
         ],
         [
           "kafka-console-producer.sh --topic t --producer-property max.request.size=1",
-          /cannot produce to t/,
+          /RecordTooLargeException/,
         ],
       ] as const
     ) {
@@ -195,7 +195,10 @@ Deno.test("servers start as daemons, and the stop scripts end only those", async
       await kq(
         `kafka-configs.sh ${zookeeper} --alter --user app --add-config SCRAM-SHA-256=[password=secret]`,
       ),
-      { code: 0, out: "Completed updating config for user app.\n" },
+      {
+        code: 0,
+        out: "Completed updating config for entity: user-principal 'app'.\n",
+      },
     );
     equal((await kq(`kafka-server-start.sh -daemon ${server}`)).code, 0);
     equal(

@@ -11,6 +11,7 @@ import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {
   assignmentText,
   coordinatorText,
+  describeError,
   GROUP_FLAGS,
   type GroupCall,
   runGroupScript,
@@ -67,7 +68,7 @@ async function describe(
       names,
     )
   ) {
-    if (error !== null) throw error;
+    if (error !== null) throw describeError(name, error);
     if (group!.type !== SHARE) {
       throw new UsageError(`Group '${name}' is not a share group.`);
     }

@@ -4,7 +4,6 @@ import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   type Admin,
@@ -12,11 +11,9 @@ import {
   ConfigSource,
 } from "../../core/client/admin.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
-import { asError } from "../../core/client/client_error.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   actionOf,
-  exceptionText,
   expectAll,
   on,
   required,
@@ -25,8 +22,14 @@ import {
   whole,
 } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
-import { warnIfHidden } from "../../core/tools/access/visibility.ts";
 import { isSparedByPatterns } from "../../core/tools/topics/name_patterns.ts";
+import {
+  exceptionMessage,
+  JavaException,
+  withKeyWords,
+} from "../../core/tools/cli/java_exception.ts";
+import { noteIfRestricted, printingFailure } from "./_failures.ts";
+import { alterConfigs } from "./_alter_configs.ts";
 
 const FLAGS = {
   "list": on("List topics"),
@@ -40,6 +43,10 @@ const FLAGS = {
   "replication-factor": whole("Replicas of each partition"),
   "replica-assignment": text("Brokers of each partition, such as 1:2,2:3"),
   "config": texts("A topic setting, KEY=VALUE"),
+  "delete-config": texts(
+    "With --alter and --zookeeper: a topic setting to delete",
+  ),
+  "force": on("Has no effect"),
   "if-exists": on("Do not fail if the topic does not exist"),
   "if-not-exists": on("Do not fail if the topic exists"),
   "exclude-internal": on("Leave out internal topics"),
@@ -87,20 +94,35 @@ const ACTIONS = {
     }]);
     if (error === null) return await out.line(`Created topic ${name}.`);
     if (error.errorName !== "TOPIC_ALREADY_EXISTS" || !flags["if-not-exists"]) {
-      throw error;
+      throw withKeyWords(error, {
+        TOPIC_AUTHORIZATION_FAILED: "Authorization failed.",
+      });
     }
   },
 
-  async alter(_, admin, flags) {
+  async alter(context, admin, flags) {
+    const { out } = context;
     required(flags, "topic");
-    if (flags.config.length > 0) {
+    const changes = new Map<string, string | null>([
+      ...parseKeyValues("--config", flags.config),
+      ...flags["delete-config"].map((key) => [key, null] as const),
+    ]);
+    if (changes.size === 0) required(flags, "partitions");
+    else if (flags.zookeeper === undefined) {
       throw new UsageError(
-        "--alter does not take --config: use kafka-configs.sh",
+        "--alter does not take --config or --delete-config: use kafka-configs.sh",
       );
     }
-    const partitionCount = required(flags, "partitions");
     const topics = await admin.describeTopics(await existing(admin, flags));
-    if (topics.length === 0) return;
+    for (const { name } of changes.size > 0 ? topics : []) {
+      await alterConfigs(context, admin, {
+        type: ConfigResourceType.topic,
+        name,
+      }, changes);
+      await out.line(`Updated config for topic ${name}.`);
+    }
+    const partitionCount = flags.partitions;
+    if (topics.length === 0 || partitionCount === undefined) return;
     expectAll(
       await admin.createPartitions(topics.map(({ name, partitions }) => ({
         name,
@@ -108,12 +130,19 @@ const ACTIONS = {
         assignments: assignmentsOf(flags)?.slice(partitions.length),
       }))),
     );
+    if (flags.zookeeper !== undefined) {
+      await out.text("Adding partitions succeeded!\n".repeat(topics.length));
+    }
   },
 
-  async delete(_, admin, flags) {
+  async delete({ out }, admin, flags) {
     required(flags, "topic");
     const names = await existing(admin, flags);
     if (names.length > 0) expectAll(await admin.deleteTopics(names));
+    if (flags.zookeeper === undefined) return;
+    for (const name of names) {
+      await out.line(`Topic ${name} is marked for deletion.`);
+    }
   },
 
   describe,
@@ -127,21 +156,19 @@ export default command({
     const action = ACTIONS[
       actionOf(flags, ["list", "describe", "create", "alter", "delete"])
     ];
-    return connectedByEither(context, flags, async (admin) => {
-      try {
-        if (!flags.create) {
-          await warnIfHidden(context, admin, "topics");
-        }
-        return await action(context, admin, flags);
-      } catch (error) {
-        if (error instanceof UsageError) throw error;
-        await context.out.line(
-          `Error while executing topic command : ${asError(error).message}`,
-        );
-        context.fail(exceptionText(asError(error)));
-        return ExitCode.FAILED;
-      }
+    if (flags["delete-config"].length > 0 && !flags.alter) {
+      throw new UsageError("--delete-config needs --alter");
+    }
+    const running = connectedByEither(context, flags, async (admin) => {
+      if (!flags.create) await noteIfRestricted(context, admin, "topics");
+      await action(context, admin, flags);
     });
+    return printingFailure(
+      context,
+      running,
+      (error) =>
+        `Error while executing topic command : ${exceptionMessage(error)}`,
+    );
   },
 });
 
@@ -182,7 +209,8 @@ async function existing(admin: Admin, flags: Flags): Promise<string[]> {
   if (names.length > 0 || asked === undefined || flags["if-exists"]) {
     return names;
   }
-  throw new Error(
+  throw new JavaException(
+    "java.lang.IllegalArgumentException",
     `Topic${
       flags["topic-id"] === undefined ? "" : "Id"
     } '${asked}' does not exist as expected`,
@@ -231,7 +259,9 @@ async function describe(
       [flag],
     ) => flags[flag]);
     const overrides = entries.filter(({ source }) =>
-      source !== ConfigSource.default
+      flags.zookeeper === undefined
+        ? source !== ConfigSource.default
+        : source === ConfigSource.dynamicTopic
     )
       .map(({ name, value }) => `${name}=${value}`).sort();
     if (
@@ -259,9 +289,11 @@ async function describe(
           (move
             ? `\tAdding Replicas: ${move.addingReplicas}\tRemoving Replicas: ${move.removingReplicas}`
             : "") +
-          `\tElr: ${each.eligibleLeaderReplicas ?? "N/A"}\tLastKnownElr: ${
-            each.lastKnownEligibleLeaderReplicas ?? "N/A"
-          }`,
+          (flags.zookeeper !== undefined
+            ? ""
+            : `\tElr: ${each.eligibleLeaderReplicas ?? "N/A"}\tLastKnownElr: ${
+              each.lastKnownEligibleLeaderReplicas ?? "N/A"
+            }`),
       );
     }
   }

@@ -23,6 +23,8 @@ export interface World {
   readonly process: Process;
   readonly table: CommandTable;
   readonly onUndo?: CommandContext["onUndo"];
+  /** True if the caller reports the error that ends the command. */
+  readonly throwsErrors?: boolean;
 }
 
 /**
@@ -59,6 +61,7 @@ export async function run(
       await Promise.race([running, interruption.cutShort]),
     );
   } catch (error) {
+    if (world.throwsErrors) throw error;
     return interruption.exitCode(
       report(error, `kq ${route.entry.name}`, argv, world.process),
     );
@@ -238,7 +241,10 @@ async function runCommand(
       ? ExitCode.FAILED
       : code;
   } catch (error) {
-    if (!command.permissions || entry.name.endsWith(".sh")) throw error;
+    if (entry.name.endsWith(".sh")) {
+      throw (await import("./java_exception.ts")).asScriptError(error);
+    }
+    if (!command.permissions) throw error;
     const { explainClusterDenial } = await import("./cluster_denial.ts");
     throw explainClusterDenial(error, command.permissions);
   } finally {

@@ -9,8 +9,8 @@ export class UsageError extends Error {
 export class ExitError extends Error {
   override readonly name = "ExitError";
   /** @param message One line for stderr; `""` to print nothing. */
-  constructor(readonly exitCode: number, message = "") {
-    super(message);
+  constructor(readonly exitCode: number, message = "", options?: ErrorOptions) {
+    super(message, options);
   }
 }
 

@@ -25,6 +25,7 @@ export async function partitionsOf(
       throw new ExitError(
         ExitCode.NOT_FOUND,
         `topic ${name} does not exist (kq topic list)`,
+        { cause: error },
       );
     }
     if (error?.errorName === "TOPIC_AUTHORIZATION_FAILED") {

@@ -93,7 +93,7 @@ export const CASES: readonly ScriptCase[] = [
   ),
   ...each(
     "console-producer",
-    { line: "--topic @a", stdin: "one\n\n" },
+    { line: "--topic @a", stdin: "oné\\\n\n" },
     {
       line:
         "--topic @a --reader-property parse.key=true --reader-property parse.headers=true --reader-property null.marker=NULL",
@@ -123,6 +123,7 @@ export const CASES: readonly ScriptCase[] = [
     `${READ} --formatter-property print.value=false --formatter-property print.key=true`,
     "--topic %a --partition 0 --offset 3 --max-messages 1",
     "--topic %a --partition 0 --offset earliest --timeout-ms 10000",
+    `--topic %a --from-beginning --max-messages 2 --value-deserializer org.apache.kafka.common.serialization.BytesDeserializer`,
     "--include %[a] --from-beginning --max-messages 1",
     "--topic %a --from-beginning --max-messages 2 --group @g",
     "--topic %a --max-messages 1 --group @g",

@@ -3,7 +3,7 @@
 //
 // One JSON request a line, one JSON answer a line. An answer is {"code": N, "out": TEXT, "err": TEXT}.
 //
-//   {"tool": CLASS, "args": [...], "stdin": TEXT}   runs a tool to its end
+//   {"tool": CLASS, "args": [...], "stdin": TEXT}   runs a tool to its end; with "withHooks", err includes its shutdown hooks
 //   {"start": NAME, "tool": CLASS, "args": [...]}   starts one beside the others; answers at once
 //   {"look": NAME}                                  what it has written so far; the code is -1 while it runs
 //   {"stop": NAME}                                  does what SIGTERM would; answers once it has ended
@@ -214,7 +214,8 @@ public class JavaTools {
         run.thread.join();
         Map<String, Object> answer = run.look();
         run.runHooks();
-        return answer;
+        if (!request.path("withHooks").asBoolean()) return answer;
+        return Map.of("code", answer.get("code"), "out", answer.get("out"), "err", run.err.toString(StandardCharsets.UTF_8));
     }
 
     private static void exit(int code, String message) {

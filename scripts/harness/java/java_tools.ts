@@ -36,6 +36,7 @@ export class JavaTools {
    */
   static async open(
     version: string = KAFKA_3,
+    logLevel: "error" | "warn" = "error",
   ): Promise<JavaTools> {
     const classPath = await requireKafkaClassPath(version);
     const programPath = await compileProgram(
@@ -52,7 +53,7 @@ export class JavaTools {
         ...SMALL_JVM,
         "-Xmx1g",
         "-Dfile.encoding=UTF-8",
-        "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+        `-Dorg.slf4j.simpleLogger.defaultLogLevel=${logLevel}`,
         "-cp",
         programPath,
         "JavaTools",
@@ -76,13 +77,17 @@ export class JavaTools {
     throw new Error((failure ?? result.err.trim().slice(-500)).trim());
   }
 
-  /** Runs a tool and returns its result, whether it failed or not. */
+  /**
+   * Runs a tool and returns its result, whether it failed or not. `withHooks` adds the errors
+   * of its shutdown hooks, where the console producer sends its last records.
+   */
   respond(
     tool: string,
     args: readonly string[],
     stdin = "",
+    { withHooks = false } = {},
   ): Promise<ToolResult> {
-    return this.#ask({ tool, args, stdin });
+    return this.#ask({ tool, args, stdin, withHooks });
   }
 
   /** Starts a named tool concurrently with the others. */
