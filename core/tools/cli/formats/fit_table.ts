@@ -12,6 +12,9 @@ export const COLUMN_GAP = "  ";
 /** Narrower cells never wrap. */
 const WRAPPED_WIDTH_MIN = 24;
 
+/** A cell with a command stays on one line, so that the command can be pasted. */
+const COMMAND = /\bkq [a-z]| --[a-z]/;
+
 export interface FittedColumn {
   /** The column's position in the whole table. */
   readonly index: number;
@@ -32,11 +35,12 @@ export function fitTable(
   headings: readonly string[],
   rows: readonly (readonly string[])[],
   widthMax: number,
+  lengthOf: (text: string) => number,
 ): FittedColumn[][] {
   const cellsOf = (index: number) => rows.map((row) => row[index]);
   const plain = headings.map((heading, index) => ({
     index,
-    width: Math.max(widthOf(heading), longest(cellsOf(index))),
+    width: longest([heading, ...cellsOf(index)], lengthOf),
   }));
   if (totalWidth(plain.map(({ width }) => width)) <= widthMax) return [plain];
   const columns = headings.map((heading, index) =>
@@ -62,7 +66,7 @@ export function fitTable(
 
 /** The lines of a cell. Only a word that is longer than the width is split. */
 export function wrapCell(text: string, width: number): string[] {
-  if (widthOf(text) <= width) return [text];
+  if (widthOf(text) <= width || COMMAND.test(text)) return [text];
   const [first, ...words] = wordsOf(text);
   const lines = [first];
   for (const word of words) {
@@ -76,11 +80,11 @@ export function wrapCell(text: string, width: number): string[] {
 
 /** Each word keeps the comma and the spaces after it. */
 function wordsOf(text: string): string[] {
-  return text.split(/(?<=[ ,])(?! )/);
+  return COMMAND.test(text) ? [text] : text.split(/(?<=[ ,])(?! )/);
 }
 
-function longest(texts: readonly string[]): number {
-  return texts.reduce((width, text) => Math.max(width, widthOf(text)), 0);
+function longest(texts: readonly string[], lengthOf = widthOf): number {
+  return texts.reduce((width, text) => Math.max(width, lengthOf(text)), 0);
 }
 
 function totalWidth(widths: readonly number[]): number {

@@ -179,9 +179,13 @@ async function printTable(
     columns.map((column) => shownText(out, row, column))
   );
   const headings = columns.map((column) => headingOf(out, column));
+  // A script that cuts a line by position counts characters.
+  const lengthOf = out.isTerminal
+    ? widthOf
+    : (text: string) => [...text].length;
   const linesOf = (part: FittedColumn[], texts: string[], row?: Row) => {
     const wrapped = part.map(({ index, width }) =>
-      wrapCell(texts[index], width)
+      widthMax === Infinity ? [texts[index]] : wrapCell(texts[index], width)
     );
     const length = Math.max(...wrapped.map((lines) => lines.length));
     return Array.from(
@@ -192,11 +196,15 @@ async function printTable(
           const tone = row && text && out.isTerminal
             ? toneOfCell(row, columns[index].field)
             : null;
-          return colored(out, tone, text) + " ".repeat(width - widthOf(text));
+          return colored(out, tone, text) +
+            " ".repeat(Math.max(0, width - lengthOf(text)));
         }).join(COLUMN_GAP).trimEnd(),
     ).join("\n");
   };
-  for (const [number, part] of fitTable(headings, cells, widthMax).entries()) {
+  for (
+    const [number, part] of fitTable(headings, cells, widthMax, lengthOf)
+      .entries()
+  ) {
     if (number > 0) await out.line("");
     await out.line(linesOf(part, headings));
     for (const [index, row] of rows.entries()) {

@@ -164,4 +164,11 @@ orders  1          -
   );
   equal(await table("wide", 60), await table("table", 200));
   equal((await table("table", 5)).split("billing-1-7f3a9c").length, 3);
+  rows[0].note =
+    "run kq election unclean --topic orders --partition 0 --dry-run";
+  equal((await table("table", 60)).split(rows[0].note).length, 2);
+  equal(
+    await printed("table", [{ name: "日本 語の名", partitionCount: 1 }]),
+    "NAME    PARTITION COUNT\n日本 語の名  1\n",
+  );
 });
