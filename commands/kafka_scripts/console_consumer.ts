@@ -105,6 +105,7 @@ export default command({
     const commits =
       (config.get("enable.auto.commit") ?? String(config.has("group.id"))) ===
         "true";
+    config.set("throw.on.denied.topic", "true");
     // Only what has been printed is committed.
     config.set("enable.auto.commit", "false");
     if (!config.has("group.id")) {

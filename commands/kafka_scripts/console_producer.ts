@@ -25,6 +25,7 @@ import {
 } from "../../core/tools/cli/formats/line_reader.ts";
 import { withLineFeeds } from "../../core/tools/cli/formats/text_stream.ts";
 import type { Receipt } from "../../core/client/producer/producer_record.ts";
+import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";
 import { BulkProducer } from "../../core/tools/records/bulk_producer.ts";
 import { stdinChunks } from "../../core/tools/records/input_chunks.ts";
 import {
@@ -35,7 +36,10 @@ import {
   withKeyWords,
 } from "../../core/tools/cli/java_exception.ts";
 import { clientDenial, watchRetries } from "./_failures.ts";
-import { ClusterUnreachableError } from "../../core/client/client_error.ts";
+import {
+  asError,
+  ClusterUnreachableError,
+} from "../../core/client/client_error.ts";
 
 /** Flags that set a producer setting. */
 const SETTINGS = {
@@ -127,6 +131,14 @@ export default command({
           // The interrupt may have truncated this line.
           if (record === null || context.interrupted.aborted) break;
           writer.noteWait();
+        }
+        if (lines.place.number === 1) {
+          // Unlike a send, this fails at once for a wrong password.
+          failure = await untilInterrupted(
+            context,
+            writer.producer.partitionsFor(topic).then(() => null, asError),
+          );
+          if (failure !== null) break;
         }
         const wait = writer.send(record, lines.place.number, receipt);
         if (wait !== undefined) {

@@ -1,6 +1,6 @@
 // The scripts' output is compared with Apache Kafka's by scripts/conformance/kafka_scripts.
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { runScript } from "../../core/tools/cli/run_script.ts";
 import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
@@ -24,8 +24,9 @@ async function script(world: BrokerWorld, line: string, stdin = "") {
   const process = new FakeProcess({ stdin });
   const words = [
     ...line.split(" "),
-    "--bootstrap-server",
-    "PLAINTEXT://b1:9092",
+    ...line.includes("zk:2181")
+      ? []
+      : ["--bootstrap-server", "PLAINTEXT://b1:9092"],
   ];
   const code = await runScript(words, {
     host: world.host(1),
@@ -78,6 +79,112 @@ Deno.test("a script exits with 1 on every failure, and names Java's exception", 
       equal(code, 1, line);
       match(err, reason);
     }
+  }));
+
+Deno.test("the flags and classes of older Kafka give its output", () =>
+  withBrokers(1, async (world) => {
+    const topics = "kafka-topics.sh --zookeeper zk:2181 --topic t";
+    const configs = "kafka-configs.sh --zookeeper zk:2181";
+    const reassign =
+      "kafka-reassign-partitions.sh --zookeeper zk:2181 --reassignment-json-file /plan";
+    const read = "kafka-console-consumer.sh --from-beginning --timeout-ms 9000";
+    const plan =
+      '{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}';
+    writeFileUnsynced(world.host(1).disk, "/plan", encodeUtf8(plan));
+    for (
+      const [line, expected] of [
+        [`${topics} --create`, /^Created topic t\.\n$/],
+        [
+          `${topics} --alter --config flush.ms=5 --config segment.ms=9000000`,
+          /^Updated config for topic t\.\n$/,
+        ],
+        [`${topics} --alter --delete-config segment.ms`, /^Updated config/],
+        [`${topics} --describe`, /\tConfigs: flush\.ms=5\n.*\tIsr: 1\n$/],
+        [
+          `${configs} --describe --topic t`,
+          /^Configs for topic 't' are flush\.ms=5\n$/,
+        ],
+        [
+          `${configs} --alter --user u --client c --add-config producer_byte_rate=9`,
+          /entity: user-principal 'u', client-id 'c'\.\n$/,
+        ],
+        [
+          `${configs} --describe --user u --client c`,
+          /^Configs for user-principal 'u', client-id 'c' are producer_byte_rate=9\n$/,
+        ],
+        [
+          `${reassign} --execute`,
+          /"log_dirs":\["any"\].*Successfully started/s,
+        ],
+        [`${reassign} --verify`, /t-0 is complete\.\nClearing/],
+        ["kafka-console-producer.sh --topic t", /^$/],
+        [
+          "kafka-run-class.sh kafka.tools.GetOffsetShell --topic t --time -1 --offsets 1",
+          /^t:0:1\n$/,
+        ],
+        [`${read} --zookeeper zk:2181 --topic t --group g`, /^one\n$/],
+        [
+          `${read} --topic __consumer_offsets --formatter kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter`,
+          /^\[g,t,0\]::OffsetAndMetadata\(offset=1, leaderEpoch=Optional\S+, metadata=, commitTimestamp=\d+, expireTimestamp=None\)$/m,
+        ],
+        [
+          `${topics} --alter --partitions 2`,
+          /^Adding partitions succeeded!\n$/,
+        ],
+        [`${topics} --delete`, /^Topic t is marked for deletion\.\n$/],
+      ] as const
+    ) {
+      const { code, out, err } = await script(world, line, "one\n");
+      equal(code, 0, `${line}: ${err}`);
+      match(out, expected);
+    }
+  }, { overridesOf: () => ({ "offsets.topic.replication.factor": 1 }) }));
+
+Deno.test("ACLs that are written to the ensemble take effect, and only a denial has Kafka's words", () =>
+  withBrokers(1, async (world) => {
+    await world.createTopic("t", [1]);
+    const acls =
+      "kafka-acls.sh --authorizer-properties zookeeper.connect=zk:2181";
+    const deny = "--deny-principal User:ANONYMOUS --topic *";
+    match(
+      (await script(world, `${acls} --add ${deny}`)).out,
+      /^Adding ACLs .*\nCurrent ACLs .*permissionType=DENY/s,
+    );
+    const read = "kafka-console-consumer.sh --topic t";
+    const denial =
+      /TopicAuthorizationException: Not authorized to access topics: \[t\]/;
+    for (
+      const [line, exitCode, words] of [
+        [
+          "kafka-configs.sh --describe --topic t",
+          1,
+          /TopicAuthorizationException: Topic authorization failed/,
+        ],
+        ["kafka-console-producer.sh --topic t", 1, denial],
+        [read, 1, denial],
+        [`${read} --timeout-ms 9000`, 0, denial],
+        [`${acls} --list --authorizer com.example.Own`, 1, /runs no Java/],
+      ] as const
+    ) {
+      const { code, err } = await script(world, line, "one\n");
+      equal(code, exitCode, line);
+      match(err, words);
+    }
+    const { err } = await script(world, "kafka-topics.sh --list");
+    match(err, /hide any topics/);
+    doesNotMatch(err, /authoriz/i);
+    equal((await script(world, `${acls} --remove --force ${deny}`)).out, "");
+    equal(
+      (await script(world, "kafka-console-producer.sh --topic t", "one\n"))
+        .code,
+      0,
+    );
+  }, {
+    overridesOf: () => ({
+      "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+      "allow.everyone.if.no.acl.found": "true",
+      "offsets.topic.replication.factor": 1,
+    }),
   }));
 
 Deno.test("the n-th entity type of kafka-configs.sh goes with the n-th name or default", () =>

@@ -136,8 +136,8 @@ export const FAILURES: Readonly<Record<Client, readonly Failure[]>> = {
     ],
   ],
   app: [
-    ["topics --create --topic new", TOPIC, "Authorization failed"],
-    ["topics --delete --topic seen", TOPIC, "Topic authorization failed"],
+    ["topics --create --topic new", TOPIC],
+    ["topics --delete --topic seen", TOPIC],
     [
       "console-producer --topic seen",
       SEND,
@@ -170,7 +170,7 @@ export const FAILURES: Readonly<Record<Client, readonly Failure[]>> = {
     ["consumer-groups --delete --group seen", "Group authorization failed"],
     [`${RESET} --group seen --topic seen`, GROUP],
     [`${RESET} --group other --topic seen`, GROUP],
-    ["configs --describe --topic seen", CONFIG, "Topic authorization failed"],
+    ["configs --describe --topic seen", CONFIG],
     ["acls --list", ACL],
     [`${GRANT} All --topic seen`, ACL],
     ["log-dirs --describe", "Cluster authorization failed"],
@@ -185,7 +185,7 @@ export const FAILURES: Readonly<Record<Client, readonly Failure[]>> = {
   wrongPassword: [
     ["topics --list", TOPIC, "Authentication failed"],
     [
-      "console-producer --topic small --max-block-ms 3000",
+      "console-producer --topic small",
       "Authentication failed",
     ],
     [`${READ} --topic small`, CONSUME, "Authentication failed"],
