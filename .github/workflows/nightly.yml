@@ -21,6 +21,7 @@ jobs:
           - no_workers
           - kafka
           - kafka_tests
+          - zookeeper_tests
           - clients
           - recovery
           - upgrades

@@ -134,6 +134,15 @@ export function zookeeperReleaseClassPath(
   });
 }
 
+/** The class path of Apache ZooKeeper with its own compiled tests. @returns As `kafkaClassPath()`. */
+export function zookeeperTestsClassPath(
+  release: string,
+): Promise<string | null> {
+  return fetchedJars(`zookeeper-tests-${release}`, "pom_zookeeper_tests.xml", {
+    RELEASE: release,
+  });
+}
+
 /**
  * The dependencies of a POM in `poms/`; downloaded again if the POM has changed.
  *

@@ -22,7 +22,7 @@ function run(method: string, ...outcomes: Outcome[]): TestRun {
   };
 }
 
-Deno.test("Kafka's tests: every result that the list does not predict is unexpected", () => {
+Deno.test("JUnit suites: every result that the list does not predict is unexpected", () => {
   const expected = parseExpectations(
     "failed: why\n  ATest#a\nn/a: why\n  ATest#a[2]\n",
   );
@@ -36,7 +36,7 @@ Deno.test("Kafka's tests: every result that the list does not predict is unexpec
   assert.throws(() => parseExpectations("failed:\n  ATest"), /REASON/);
 });
 
-Deno.test("Kafka's tests: the score counts each set of parameters", () => {
+Deno.test("JUnit suites: the score counts each set of parameters", () => {
   assert.equal(
     score([run("a", "failed", "passed"), run("b", "n/a", "passed")]),
     "older harness: 2 of 3 pass, 1 not applicable, 0 not run",

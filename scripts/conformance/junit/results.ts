@@ -1,10 +1,11 @@
-// The results of Kafka's tests, the list of expected results, and the score.
+// The results of a JUnit suite, the list of expected results, and the score.
 
 export type Outcome = "passed" | "failed" | "n/a" | "skipped";
 
 /** A test method. */
 export interface Test {
-  readonly harness: "newer" | "older";
+  /** Each harness has a score of its own. */
+  readonly harness: string;
   /** With its package. */
   readonly className: string;
   readonly method: string;

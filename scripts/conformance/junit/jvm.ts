@@ -1,13 +1,8 @@
-// The JVMs that list and run Kafka's tests, with the adapter first on their class path.
+// The JVMs that list and run a JUnit suite, with the adapter first on their class path.
 
-import { dirname, resolve } from "node:path";
+import { resolve } from "node:path";
 import { canRun } from "../../../core/testing/fakes/disk_shim.ts";
-import {
-  kafkaTestsClassPath,
-  SMALL_JVM,
-  toolArgs,
-} from "../../harness/java/apache_kafka.ts";
-import { compileFolder } from "../../harness/java/compile.ts";
+import { SMALL_JVM } from "../../harness/java/apache_kafka.ts";
 import { kqCommand } from "../../harness/kq_process.ts";
 import { LineProcess } from "../../harness/line_process.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
@@ -26,76 +21,63 @@ const METHOD_TIMEOUT_MS = 30 * 60_000;
 
 /** What a JVM needs to run tests. */
 export interface Adapter {
+  /** Starts with the folder of the adapter's classes. */
   readonly classPath: string;
-  readonly server: "kq" | "kafka";
-  /** Starts a node, if its properties file is added. */
+  /** Has the classes `Catalog`, which lists the tests, and `Runner`. */
+  readonly javaPackage: string;
+  readonly jvmFlags: readonly string[];
+  /** Starts a server, if its configuration file is added. */
   readonly command: readonly string[];
 }
 
-/** Downloads the tests and compiles the adapter, once. @throws {UnavailableError} */
-export async function installAdapter(
-  server: Adapter["server"],
-): Promise<Adapter> {
-  if (!canRun("unshare", ...LOOPBACK_ONLY, ".", "true")) {
-    throw new UnavailableError(
-      "needs Linux network namespaces, unshare and ip",
-    );
-  }
-  const jars = await kafkaTestsClassPath();
-  if (jars === null) {
-    throw new UnavailableError("needs Java 17, and Maven for the first run");
-  }
-  const classPath = await compileFolder(
-    jars,
-    new URL("adapter", import.meta.url),
-  );
-  return {
-    classPath,
-    server,
-    command: server === "kq" ? kqNode() : kafkaNode(dirname(jars)),
-  };
+/** @throws {UnavailableError} If tests cannot get a network of their own. */
+export function requireNetworkNamespaces(): void {
+  if (canRun("unshare", ...LOOPBACK_ONLY, ".", "true")) return;
+  throw new UnavailableError("needs Linux network namespaces, unshare and ip");
 }
 
-function kqNode(): string[] {
+/** @throws {UnavailableError} If the jars could not be downloaded. */
+export function requireJars(classPath: string | null): string {
+  if (classPath !== null) return classPath;
+  throw new UnavailableError("needs Java 17, and Maven for the first run");
+}
+
+/** `kq KIND start`, for any working directory. */
+export function kqServer(kind: "broker" | "coordinator"): string[] {
   const [program, ...args] = kqCommand();
   return [
     program.includes("/") ? resolve(program) : program,
     ...args,
-    "broker",
+    kind,
     "start",
   ];
 }
 
-function kafkaNode(libs: string): string[] {
-  const jars = [...Deno.readDirSync(libs)].filter(({ name }) =>
-    !/test|junit/.test(name)
-  ).map(({ name }) => `${libs}/${name}`);
-  return ["java", ...SMALL_JVM, ...toolArgs(jars.join(":"), "kafka.Kafka", [])];
-}
-
 /** All tests that need a cluster, in a fixed order. The list is cached with the adapter's classes. */
-export async function listTests({ classPath }: Adapter): Promise<Test[]> {
+export async function listTests(
+  { classPath, javaPackage }: Adapter,
+): Promise<Test[]> {
   const cache = `${classPath.split(":")[0]}/tests.tsv`;
   let text = await Deno.readTextFile(cache).catch(() => "");
   if (text === "") {
     const { success, stdout } = await new Deno.Command("java", {
-      args: [...SMALL_JVM, "-cp", classPath, "kq.kafkatests.Catalog"],
+      args: [...SMALL_JVM, "-cp", classPath, `${javaPackage}.Catalog`],
       stderr: "inherit",
     }).output();
-    if (!success) throw new Error("Cannot list Kafka's tests");
+    if (!success) throw new Error("Cannot list the tests");
     text = new TextDecoder().decode(stdout);
     await Deno.writeTextFile(`${cache}.${Deno.pid}`, text);
     await Deno.rename(`${cache}.${Deno.pid}`, cache);
   }
   return [...new Set(text.trim().split("\n"))].sort().map((line) => {
     const [harness, className, method] = line.split("\t");
-    return { harness: harness as Test["harness"], className, method };
+    return { harness, className, method };
   });
 }
 
 /** Runs one test after another in a network of its own, and replaces its JVM only if it must. */
 export class TestJvm {
-  readonly #directory = Deno.makeTempDirSync({ prefix: "kq-kafka-tests-" });
+  readonly #directory = Deno.makeTempDirSync({ prefix: "kq-junit-" });
   #process: LineProcess | null = null;
 
   constructor(readonly adapter: Adapter) {}
@@ -111,41 +93,37 @@ export class TestJvm {
         ),
       );
       if (results.length === 0) throw new Error("JUnit ran no test");
-      if (!reusable) await this.#stop();
+      if (!reusable) await this.stop();
       return results;
     } catch (error) {
-      await this.#stop();
+      await this.stop();
       return [{ variant: "", outcome: "failed", reason: String(error) }];
     }
   }
 
   async close(): Promise<void> {
-    await this.#stop();
+    await this.stop();
     await Deno.remove(this.#directory, { recursive: true });
   }
 
-  async #stop(): Promise<void> {
+  /** The next test gets a new JVM. */
+  async stop(): Promise<void> {
     await this.#process?.close();
     this.#process = null;
   }
 
   #start(): LineProcess {
-    const { classPath, server, command } = this.adapter;
+    const { classPath, javaPackage, jvmFlags, command } = this.adapter;
     return new LineProcess("The JVM", "unshare", [
       ...LOOPBACK_ONLY,
       this.#directory,
-      ...[
-        "env",
-        "AWS_EC2_METADATA_DISABLED=true",
-        "java",
-        ...SMALL_JVM,
-        "-Xmx1500m",
-      ],
+      ...["env", "AWS_EC2_METADATA_DISABLED=true", "java"],
+      ...SMALL_JVM,
+      ...jvmFlags,
       `-Djava.io.tmpdir=${this.#directory}`,
-      `-Dadapter.kafka=${server === "kafka"}`,
       `-Dadapter.command=${command.join("\n")}`,
       "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-      ...["-cp", classPath, "kq.kafkatests.Runner"],
+      ...["-cp", classPath, `${javaPackage}.Runner`],
     ]);
   }
 }
