@@ -28,14 +28,20 @@ const MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule";
  */
 export function coordinatorLogins(
   context: CommandContext,
+  config: CoordinatorConfig,
   texts: ReadonlyMap<string, string>,
 ): SaslUsers | undefined {
-  const users = usersOf(javaLogins(context, ZOOKEEPER_VARIABLES), "Server");
+  const users = usersOf(
+    javaLogins(context, ZOOKEEPER_VARIABLES),
+    config["sasl.serverconfig"],
+  );
   if (users === undefined) return undefined;
+  const superPassword = config["SASLAuthenticationProvider.superPassword"];
+  if (superPassword?.reveal()) users.set("super", superPassword);
   return {
     users,
     superUsers: new Set(
-      [...texts].filter(([key]) => /^superUser(\.\d+)?$/.test(key))
+      [...texts].filter(([key]) => /^superUser(\.|$)/.test(key))
         .map(([, text]) => text.trim()),
     ),
   };

@@ -155,3 +155,32 @@ Deno.test("quorum authentication needs its JAAS sections, and each step needs th
   }
   await Deno.remove(folder, { recursive: true });
 });
+
+Deno.test("settings choose the JAAS section and the password of super", async () => {
+  const folder = await Deno.makeTempDir({ prefix: "kq-zk-login-" });
+  const { connect, stop } = await startCoordinator(
+    folder,
+    await loginsOf(
+      folder,
+      "server",
+      `Server { ${DIGEST} user_ann="old"; }; Next { ${DIGEST} user_ann="new" user_super="old"; };`,
+    ),
+    "sasl.serverconfig=Next",
+    "SASLAuthenticationProvider.superPassword=new",
+  );
+  for (const user of ["ann", "super"]) {
+    for (const password of ["old", "new"]) {
+      const env = await loginsOf(
+        folder,
+        user,
+        `Client { ${DIGEST} username="${user}" password="${password}"; };`,
+      );
+      const { exitCode } = await runCommand(["zk", "ls", "/", "-z", connect], {
+        env,
+      });
+      equal(exitCode, password === "new" ? 0 : 1, `${user}:${password}`);
+    }
+  }
+  await stop();
+  await Deno.remove(folder, { recursive: true });
+});

@@ -374,7 +374,7 @@ async function start(
       config,
       membership,
       isListed: (id) => isListed(context, reload, id),
-      logins: coordinatorLogins(context, texts),
+      logins: coordinatorLogins(context, config, texts),
       quorumLogins: quorumLogins(context, config),
       release: buildInfo().version,
       residentBytes: () => context.process.residentBytes(),
@@ -405,9 +405,10 @@ function readyLine(
       ? "without clients"
       : "ready for clients with TLS"
     : `ready on ${addressText(clientAddress)}`;
+  const scheme = config["admin.forceHttps"] ? "https" : "http";
   const admin = adminAddress === null
     ? ""
-    : `, http://${addressText(adminAddress)}${config["admin.commandURL"]}`;
+    : `, ${scheme}://${addressText(adminAddress)}${config["admin.commandURL"]}`;
   return `kq ${version}: ${who} ${clients}${admin}, data in ${config.dataDir}`;
 }
 

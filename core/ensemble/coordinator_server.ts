@@ -26,6 +26,7 @@ import type { SnapshotPacking } from "./storage/data_files.ts";
 import type { Rules } from "./tree/rules.ts";
 import type { Membership } from "./membership.ts";
 import { connectionsMax, openFilesLimit } from "../log/segment/open_files.ts";
+import { bindAddress, ClientPort } from "./client_port.ts";
 import { CoordinatorTls } from "./coordinator_tls.ts";
 import { ConfigFiles } from "./quorum/config_files.ts";
 import { Epochs } from "./quorum/epochs.ts";
@@ -154,6 +155,7 @@ class Starting {
       limits: limitsOf(config, host.disk),
       superDigest: config["DigestAuthenticationProvider.superDigest"]
         ?.reveal() ?? null,
+      allowsDigest: config["DigestAuthenticationProvider.enabled"],
       superSubject: config["X509AuthenticationProvider.superUser"],
       skipsAcl: rulesOf(config).skipsAcl,
       logins: options.logins,
@@ -181,12 +183,20 @@ class Starting {
     }
     const open = openPorts(config, ports);
     this.#closes.push(() => this.#tls.close());
-    const clientAddress = address === null ? null : await this.#service.listen(
-      address,
-      config["client.portUnification"]
-        ? await this.#tls.forClients(true)
-        : null,
-    );
+    const clientPort = new ClientPort({
+      service: this.#service,
+      configured: membership?.members.members.get(membership.selfId)?.client ??
+        null,
+      tls: () =>
+        config["client.portUnification"] ? this.#tls.forClients(true) : null,
+      check: (clients) =>
+        openPorts(config, { ...ports, clients }).filter((line) =>
+          !open.includes(line)
+        ),
+      logger,
+    });
+    this.#closes.push(() => clientPort.settled());
+    if (address !== null) await clientPort.listen(address);
     if (secureAddress !== null) {
       const tls = await this.#tls.forClients(false);
       const { host, port } = await this.#service.listen(secureAddress, tls);
@@ -197,13 +207,13 @@ class Starting {
     const store = await this.#openStore(config.dataDir);
     const peer = membership === null
       ? await this.#beAlone(store)
-      : await this.#join(store, membership);
-    const view = this.#viewOf(store, peer, clientAddress);
+      : await this.#join(store, membership, clientPort);
+    const view = this.#viewOf(store, peer, clientPort);
     this.#view = view;
     const admin = await this.#startAdmin(view);
     await this.#startMonitors(view);
     return {
-      clientAddress,
+      clientAddress: clientPort.address,
       open,
       adminAddress: admin?.address ?? null,
       selfId: membership?.selfId ?? 0,
@@ -270,7 +280,11 @@ class Starting {
     return null;
   }
 
-  async #join(store: ZnodeStore, membership: Membership): Promise<Peer> {
+  async #join(
+    store: ZnodeStore,
+    membership: Membership,
+    clientPort: ClientPort,
+  ): Promise<Peer> {
     const { host, config, logger } = this.#options;
     const { selfId } = membership;
     const { active, changes } = this.#changes(membership);
@@ -293,7 +307,8 @@ class Starting {
       config: () => active,
       changes,
       isAloneEnough: !config.standaloneEnabled,
-      foundsWithAllVoters: this.#options.foundsWithAllVoters,
+      foundsWithAllVoters: this.#options.foundsWithAllVoters ||
+        !config["db.autocreate"],
       mayVoteUnknowing: this.#isInitial(),
       timing: {
         tickMs: config.tickTime,
@@ -303,6 +318,8 @@ class Starting {
       store,
       epochs,
       clients: this.#service,
+      onReconfigured: ({ client }) =>
+        clientPort.reconfigure(client).catch((error) => this.#fail(error)),
       listensOnAll: config.quorumListenOnAllIPs,
       readsAlone: config["readonlymode.enabled"],
       rules: rulesOf(config, this.#options.logins),
@@ -358,7 +375,7 @@ class Starting {
   #viewOf(
     store: ZnodeStore,
     peer: Peer | null,
-    clientAddress: Address | null,
+    clientPort: ClientPort,
   ): ServerView {
     const { host, config, membership = null, release, residentBytes } =
       this.#options;
@@ -367,7 +384,9 @@ class Starting {
       config,
       release: release ?? "0.0.0",
       startedMs: host.clock.monotonicMs(),
-      clientAddress,
+      get clientAddress() {
+        return clientPort.address;
+      },
       service: this.#service,
       store,
       peer,
@@ -396,9 +415,10 @@ class Starting {
       host: config["admin.serverAddress"],
       port: config["admin.serverPort"],
     };
+    const tls = config["admin.forceHttps"] ? await this.#tls.forAdmin() : null;
     try {
       const { startAdminServer } = await import("./server/admin_server.ts");
-      const admin = await startAdminServer(view, address, logger);
+      const admin = await startAdminServer(view, address, tls, logger);
       this.#closes.push(() => admin.close());
       return admin;
     } catch (error) {
@@ -455,6 +475,7 @@ function limitsOf(config: CoordinatorConfig, disk: Disk) {
       config.maxCnxns || Infinity,
       connectionsMax(openFilesLimit(disk), 0),
     ),
+    firstRequestTimeoutMs: config["nio.sessionlessCnxnTimeout"],
     inFlightMax: throttle > 0
       ? Math.min(throttle, outstandingMax)
       : outstandingMax,
@@ -464,9 +485,10 @@ function limitsOf(config: CoordinatorConfig, disk: Disk) {
 function rulesOf(config: CoordinatorConfig, logins?: SaslUsers): Rules {
   return {
     extendedTypes: config.extendedTypesEnabled,
-    enforcesQuota: config["enforce.quota"],
+    enforcesQuota: config.enforceQuota,
     skipsAcl: config.skipACL === "yes",
     furtherSchemes: [
+      ...config["DigestAuthenticationProvider.enabled"] ? ["digest"] : [],
       ...config.secureClientPort === null && !config["client.portUnification"]
         ? []
         : ["x509"],
@@ -480,10 +502,7 @@ function rulesOf(config: CoordinatorConfig, logins?: SaslUsers): Rules {
 function secureAddressOf(config: CoordinatorConfig): Address | null {
   if (config.secureClientPort === null) return null;
   const host = config.secureClientPortAddress ?? config.clientPortAddress ?? "";
-  return {
-    host: host === "0.0.0.0" ? "" : host,
-    port: config.secureClientPort,
-  };
+  return bindAddress({ host, port: config.secureClientPort });
 }
 
 /** The client address: from the server's own settings, or from its `server.N` line. */
@@ -493,12 +512,11 @@ function clientAddressOf(
 ): Address | null {
   if (config.clientPort !== null) {
     const host = config.clientPortAddress ?? "";
-    return { host: host === "0.0.0.0" ? "" : host, port: config.clientPort };
+    return bindAddress({ host, port: config.clientPort });
   }
   const own = membership?.members.members.get(membership.selfId);
   const client = own?.client ?? null;
-  if (client === null) return null;
-  return { ...client, host: client.host === "0.0.0.0" ? "" : client.host };
+  return client === null ? null : bindAddress(client);
 }
 
 /** The addresses that a server with this configuration listens on. */

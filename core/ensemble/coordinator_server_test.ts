@@ -21,6 +21,7 @@ import "./server/admin_commands.ts";
 import "./server/admin_json.ts";
 import "./server/admin_server.ts";
 import "./server/four_letter_words.ts";
+import "./server/monitor_routes.ts";
 import { listSetAside } from "./storage/set_aside.ts";
 import { ensembleStatus, serverStatus } from "./server_status.ts";
 
@@ -516,3 +517,75 @@ for (
     });
   });
 }
+
+Deno.test("a whitelist leaves srvr enabled, and isro in read-only mode", async () => {
+  for (const isReadOnly of [true, false]) {
+    const keys = {
+      "4lw.commands.whitelist": "ruok",
+      "readonlymode.enabled": `${isReadOnly}`,
+    };
+    await withServer(keys, async (_, host) => {
+      match(await word(host, "srvr"), /Mode: standalone/);
+      match(await word(host, "isro"), isReadOnly ? /^rw$/ : /whitelist/);
+    });
+  }
+});
+
+Deno.test("without the digest provider, neither clients nor ACLs can use its scheme", () =>
+  withServer(
+    { "DigestAuthenticationProvider.enabled": "false" },
+    (_, host) =>
+      withClient(host, async (client) => {
+        const acl = [{ perms: 31, id: { scheme: "digest", id: "a:b" } }];
+        await rejects(client.setAcl("/", acl, -1), {
+          errorName: "INVALID_ACL",
+        });
+        const auth = new TextEncoder().encode("a:b");
+        await rejects(client.authenticate({ scheme: "digest", auth }), {
+          errorName: "AUTH_FAILED",
+        });
+      }),
+  ));
+
+Deno.test("writes over a hard quota are counted for each namespace", () =>
+  withServer(
+    { enforceQuota: "true" },
+    (_, host) =>
+      withClient(host, async (client) => {
+        const create = (path: string, text = "") =>
+          client.create({
+            path,
+            data: new TextEncoder().encode(text),
+            mode: "persistent",
+          });
+        await create("/my-team");
+        await create("/zookeeper/quota/my-team");
+        await create(
+          "/zookeeper/quota/my-team/zookeeper_limits",
+          "countHardLimit=1",
+        );
+        await create("/zookeeper/quota/my-team/zookeeper_stats");
+        await rejects(create("/my-team/a"), { errorName: "QUOTA_EXCEEDED" });
+        match(
+          await word(host, "mntr"),
+          /^zk_my-team_quota_exceeded_error_per_namespace\t1$/m,
+        );
+        match(
+          await http(host, "GET /metrics HTTP/1.1\r\n\r\n"),
+          /^quota_exceeded_error_per_namespace\{key="my-team"\} 1$/m,
+        );
+      }),
+  ));
+
+Deno.test("a connection that sends no request is closed, and one with a session is not", () =>
+  withServer(
+    { "nio.sessionlessCnxnTimeout": "1000" },
+    ({ view: { service } }, host) =>
+      withClient(host, async () => {
+        const sessions = [...service.connections()];
+        const idle = await host.net.connect({ host: "127.0.0.1", port: 2181 });
+        await word(host, "crst");
+        equal(await idle.read(new Uint8Array(1)), null);
+        deepEqual(sessions.map(({ isOpen }) => isOpen), [true]);
+      }),
+  ));

@@ -39,9 +39,19 @@ export class CoordinatorTls {
    * @throws {ConfigError} If there are no usable private keys.
    */
   async forClients(allowsPlain: boolean): Promise<TlsListening> {
-    const server = await this.#server("ssl");
+    const server = await this.#server("CLIENT");
     const { logger } = this.#options;
     return tlsListening({ server, allowsPlain, logger });
+  }
+
+  /**
+   * The TLS options of the admin server. As in ZooKeeper, it has the certificate of the
+   * quorum ports, and requests none from clients.
+   *
+   * @throws {ConfigError} If there are no usable private keys.
+   */
+  forAdmin(): Promise<() => TlsServer> {
+    return this.#server("ADMIN");
   }
 
   /**
@@ -54,7 +64,7 @@ export class CoordinatorTls {
     const { host, config, logger } = this.#options;
     const { sslQuorum, portUnification } = config;
     if (!sslQuorum && !portUnification) return host;
-    const server = await this.#server("ssl.quorum");
+    const server = await this.#server("QUORUM");
     const checksHost = config["ssl.quorum.hostnameVerification"];
     const net = securedNet(
       host.net,
@@ -73,9 +83,9 @@ export class CoordinatorTls {
     for (const keys of this.keys) keys.close();
   }
 
-  async #server(prefix: "ssl" | "ssl.quorum"): Promise<() => TlsServer> {
+  async #server(name: "CLIENT" | "QUORUM" | "ADMIN"): Promise<() => TlsServer> {
     const { host, config, logger } = this.#options;
-    const name = prefix === "ssl" ? "CLIENT" : "QUORUM";
+    const prefix = name === "CLIENT" ? "ssl" : "ssl.quorum";
     let keys = this.keys.find(({ options }) => options.name === name);
     if (keys === undefined) {
       keys = await ServerKeys.open({
@@ -84,9 +94,10 @@ export class CoordinatorTls {
         logger,
         config: () => ensembleSsl(config, prefix, host),
         prefix: `ensemble ${prefix}`,
-        clientCertificate:
-          CLIENT_AUTH[config[`${prefix}.clientAuth`].toLowerCase()],
-        rules: { isBetweenServers: prefix === "ssl.quorum" },
+        clientCertificate: name === "ADMIN"
+          ? "none"
+          : CLIENT_AUTH[config[`${prefix}.clientAuth`].toLowerCase()],
+        rules: { isBetweenServers: name === "QUORUM" },
       });
       this.keys.push(keys);
     }

@@ -1,10 +1,11 @@
 // A coordinator with TLS clients, on this machine.
 
-import { equal, match, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { connectZooKeeper } from "../client/zookeeper/zookeeper_client.ts";
 import { loadCoordinatorConfig } from "../platform/config/coordinator/coordinator_config_load.ts";
 import { denoHost } from "../platform/host/deno_host.ts";
 import { securedClientNet } from "../platform/security/tls/secured_net.ts";
+import { ensembleSsl } from "../platform/security/tls/zookeeper_ssl.ts";
 import {
   identity,
   testAuthority,
@@ -16,7 +17,11 @@ const authority = testAuthority();
 
 async function withCoordinator(
   keys: readonly string[],
-  run: (port: number, lines: readonly string[]) => Promise<void>,
+  run: (
+    port: number,
+    lines: readonly string[],
+    adminPort?: number,
+  ) => Promise<void>,
 ): Promise<void> {
   const directory = await Deno.makeTempDir();
   const own = identity(authority, "server", { hosts: ["localhost"] });
@@ -29,6 +34,7 @@ async function withCoordinator(
     "admin.enableServer=false",
     `ssl.keyStore.location=${directory}/server.pem`,
     `ssl.trustStore.location=${directory}/ca.crt`,
+    `ssl.quorum.keyStore.location=${directory}/server.pem`,
     ...keys,
   ].join("\n");
   const { config } = loadCoordinatorConfig({
@@ -44,7 +50,11 @@ async function withCoordinator(
     lines.find((line) => line.includes("accepts TLS")) ?? "",
   ) ?? [];
   try {
-    await run(Number(port ?? coordinator.clientAddress?.port), lines);
+    await run(
+      Number(port ?? coordinator.clientAddress?.port),
+      lines,
+      coordinator.adminAddress?.port,
+    );
   } finally {
     await coordinator.shutdown();
     await Deno.remove(directory, { recursive: true });
@@ -125,4 +135,38 @@ Deno.test("a coordinator without usable private keys does not start, and names Z
       return true;
     },
   );
+});
+
+Deno.test("with admin.forceHttps, the admin server accepts only TLS", () =>
+  withCoordinator(
+    [
+      "clientPort=0",
+      "clientPortAddress=127.0.0.1",
+      "admin.enableServer=true",
+      "admin.serverPort=0",
+      "admin.forceHttps=true",
+    ],
+    async (_port, _lines, adminPort) => {
+      using client = Deno.createHttpClient({
+        caCerts: [authority.certificate],
+      });
+      const url = `//localhost:${adminPort}/commands/ruok`;
+      equal(
+        (await (await fetch(`https:${url}`, { client })).json()).command,
+        "ruok",
+      );
+      await rejects(fetch(`http:${url}`, { client }));
+    },
+  ));
+
+Deno.test("ssl.protocol=TLSv1.3 disables TLS 1.2 for clients", () => {
+  const { config } = loadCoordinatorConfig({
+    fallbacks: new Map([["ssl.protocol", "TLSv1.3"]]),
+  });
+  const versions = (prefix: "ssl" | "ssl.quorum") =>
+    ensembleSsl(config, prefix, denoHost())["ssl.enabled.protocols"];
+  deepEqual([versions("ssl"), versions("ssl.quorum")], [["TLSv1.3"], [
+    "TLSv1.2",
+    "TLSv1.3",
+  ]]);
 });

@@ -18,7 +18,6 @@ interface RequestOrderOptions {
   readonly clock: Clock;
   readonly tree: ZnodeTree;
   readonly tickMs: number;
-  readonly selfId: number;
   /** ZooKeeper's defaults if omitted. */
   readonly rules?: Rules;
   /** The zxid at which the epoch starts, or from which a standalone server continues. */
@@ -71,6 +70,10 @@ export class RequestOrder {
     return this.#sessions.deadlines();
   }
 
+  quotaErrorCounts(): Iterable<[string, number]> {
+    return this.#decider.quotaErrorCounts;
+  }
+
   get sessionCount(): number {
     return this.#sessions.count;
   }
@@ -98,7 +101,7 @@ export class RequestOrder {
     const context = this.#next(sessionId, cxid);
     if (context === null) return null;
     let txn: Txn;
-    if (opCode !== OpCode.createSession && this.#hasMoved(request, serverId)) {
+    if (this.#hasMoved(request, serverId)) {
       txn = { kind: "error", err: zkErrors.SESSION_MOVED.code };
     } else {
       try {
@@ -155,9 +158,11 @@ export class RequestOrder {
   }
 
   /** A client that has moved to another server may send requests only there. */
-  #hasMoved({ sessionId, cxid }: ClientRequest, serverId: number): boolean {
-    // The leader expires sessions on any server.
-    if (cxid === 0 && serverId === this.#options.selfId) return false;
+  #hasMoved({ sessionId, opCode }: ClientRequest, serverId: number): boolean {
+    // The leader expires sessions on any server, and no client retries a close.
+    if (opCode === OpCode.createSession || opCode === OpCode.closeSession) {
+      return false;
+    }
     const owner = this.#owners.get(sessionId);
     return owner !== undefined && owner !== serverId;
   }

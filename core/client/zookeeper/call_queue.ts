@@ -13,6 +13,7 @@ import type { Call } from "./call.ts";
 import { KnownRequests } from "./known_requests.ts";
 
 const UNKNOWN = zkErrors.UNIMPLEMENTED.code;
+const MOVED = zkErrors.SESSION_MOVED.code;
 const XID_MAX = 2 ** 31 - 1;
 /** Until this many entries are removed from the front of a list, it is not worth moving the rest. */
 const GONE_MIN = 1000;
@@ -89,7 +90,7 @@ export class CallQueue {
   /**
    * Delivers a response to its caller.
    *
-   * @returns When the request was sent, and whether the server closes the connection now.
+   * @returns When the request was sent, and whether the connection must be closed now.
    * @throws {DecodeError} If it is not the expected response.
    */
   respond(
@@ -103,7 +104,9 @@ export class CallQueue {
     }
     call.respond(errorCode, reader);
     this.#inFlight.shift();
-    const isLast = call === this.#question && errorCode === UNKNOWN;
+    // After SESSION_MOVED, every write fails until the client reconnects.
+    const isLast = errorCode === MOVED ||
+      (call === this.#question && errorCode === UNKNOWN);
     if (call === this.#question) this.#question = null;
     if (isLast) this.#isConnected = false;
     this.#sendHeld();

@@ -227,6 +227,10 @@ export class LeaderRole implements Replica {
     return this.#order?.sessionDeadlines() ?? [];
   }
 
+  quotaErrorCounts(): Iterable<[string, number]> {
+    return this.#order?.quotaErrorCounts() ?? [];
+  }
+
   revalidate(sessionId: bigint, timeoutMs: number): Promise<boolean> {
     const isAlive = this.#order?.take(sessionId, timeoutMs, this.serverId);
     return Promise.resolve(isAlive ?? false);
@@ -461,7 +465,6 @@ export class LeaderRole implements Replica {
       clock: host.clock,
       tree: store.tree,
       tickMs: timing.tickMs,
-      selfId: this.serverId,
       lastZxid: epochStart(epoch),
       rules: this.#options.rules,
       reconfigure: (request, zxid) => this.#requestedConfig(request, zxid),

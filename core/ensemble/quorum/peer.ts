@@ -21,7 +21,7 @@ import { Elector } from "./elector.ts";
 import { HistoryGuard } from "./history_guard.ts";
 import { LeaderRole } from "./leader_role.ts";
 import { LearnerRole } from "./learner_role.ts";
-import { QuorumConfig } from "./quorum_config.ts";
+import { type Member, QuorumConfig } from "./quorum_config.ts";
 import {
   Handover,
   repeatEvery,
@@ -58,6 +58,8 @@ export interface PeerOptions extends
    */
   readonly foundsWithAllVoters?: boolean;
   readonly clients: ClientService;
+  /** Called with this server's line after each change of the active configuration. */
+  readonly onReconfigured?: (self: Member) => void;
   /** Called when the local disk has failed: the server must stop. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -224,6 +226,7 @@ export class Peer {
       }${active.members.has(selfId) ? "" : "; this server is not a member"}`,
     );
     this.#links.reconfigured();
+    this.#options.onReconfigured?.(self);
     if (this.#links.port === self.election.port) return;
     this.#links.stopListening();
     this.#listen(self.election).catch(this.#options.onFailure);

@@ -9,6 +9,7 @@ import {
 import { coordinatorConfig } from "../../platform/config/coordinator/coordinator_config.ts";
 import { readConfig } from "../../platform/config/table.ts";
 import { sleep } from "../../platform/host/host.ts";
+import { keepMovedConnections } from "../../testing/fakes/znode_server.ts";
 import { SimLoop } from "../../testing/sim/loop.ts";
 import { SimNet } from "../../testing/sim/net.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
@@ -552,4 +553,76 @@ Deno.test("a server that lost its disk does not give stale servers a quorum", as
       await ensemble.stop();
     });
   }
+});
+
+Deno.test("a reconfiguration moves the client port, and a port in use does not stop the server", () => {
+  const ensemble = new Ensemble(1);
+  return ensemble.run(async () => {
+    for (const id of [1, 2, 3]) await ensemble.start(id, [1, 2, 3]);
+    await ensemble.serving();
+    const client = await ensemble.client([1]);
+    const { host } = ensemble.sims[0];
+    const moveTo = async (port: number) => {
+      await client.reconfig({
+        ...NO_CHANGE,
+        joining: line(1).replace("2181", `${port}`),
+      });
+      await sleep(host.clock, 500);
+      return ensemble.running.get(1)!.view.clientAddress?.port;
+    };
+    equal(await moveTo(2182), 2182);
+    await (await connectZooKeeper({
+      host,
+      connect: "s1:2182",
+      timeoutMs: 4000,
+    })).close();
+    await rejects(host.net.connect({ host: "s1", port: 2181 }));
+    await ensemble.sims[1].host.net.listen(
+      { host: "s1", port: 2183 },
+      () => {},
+    );
+    equal(await moveTo(2183), undefined);
+    match(
+      ensemble.logLines.join("\n"),
+      /Cannot accept clients on s1, port 2183/,
+    );
+    equal(await moveTo(2181), 2181);
+    await client.close();
+    await ensemble.stop();
+  });
+});
+
+for (const errorName of ["CONNECTION_LOSS", "SESSION_MOVED"]) {
+  Deno.test(`a client whose session has moved writes again after ${errorName}`, () => {
+    const ensemble = new Ensemble(1);
+    return ensemble.run(async () => {
+      for (const id of [1, 2, 3]) await ensemble.start(id, [1, 2, 3]);
+      await ensemble.serving();
+      const [own, other] = [1, 2].map((id) =>
+        ensemble.running.get(id)!.view.service.replica()!
+      );
+      if (errorName === "SESSION_MOVED") keepMovedConnections(own);
+      const client = await ensemble.client([1]);
+      await client.create({ path: "/lock", data: null, mode: "ephemeral" });
+      await other.revalidate(client.sessionId, client.timeoutMs);
+      await rejects(client.set("/lock", null, 0), { errorName });
+      equal((await client.set("/lock", null, 0)).version, 1);
+      await other.revalidate(client.sessionId, client.timeoutMs);
+      await client.close();
+      equal(own.tree.get("/lock"), null);
+      await ensemble.stop();
+    });
+  });
+}
+
+Deno.test("with db.autocreate=false, a majority without data waits for the other voters", () => {
+  const ensemble = new Ensemble(1, { "db.autocreate": "false" });
+  return ensemble.run(async () => {
+    for (const id of [1, 2]) await ensemble.start(id, [1, 2, 3]);
+    await sleep(ensemble.sims[0].host.clock, 5000);
+    equal(ensemble.leaderId, null);
+    await ensemble.start(3, [1, 2, 3]);
+    await ensemble.serving();
+    await ensemble.stop();
+  });
 });

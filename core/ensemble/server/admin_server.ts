@@ -5,6 +5,7 @@
 
 import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Address } from "../../platform/host/host.ts";
+import type { TlsServer } from "../../platform/host/tls/tls.ts";
 import { type HttpReply, plainReply } from "../../platform/http/http_reply.ts";
 import { expectMethod } from "../../platform/http/http_request.ts";
 import {
@@ -20,6 +21,7 @@ const MONITOR_PATHS = /^\/(metrics|livez|readyz|jolokia(\/.*)?)$/;
 export function startAdminServer(
   view: ServerView,
   address: Address,
+  tls: (() => TlsServer) | null,
   logger: Logger,
 ): Promise<HttpServer> {
   let monitor: HttpRoute | undefined;
@@ -32,6 +34,7 @@ export function startAdminServer(
     return respond(view, request.path);
   };
   return startHttpServer(view.host, address, route, {
+    tls,
     hostNames: () => httpHostNames(view),
     onFault: (error) => logger(`HTTP: ${error}`, WARN),
   });

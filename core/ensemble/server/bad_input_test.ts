@@ -338,7 +338,8 @@ Deno.test("schemes without a provider are rejected with a specific error", () =>
     }
     await d.connect("token");
     await d.askLast("token", "raw", { opCode: 102, hex: "00000000" });
-    match(d.lines.at(-2)!, /AUTH_FAILED$/);
+    // The body is a null token.
+    match(d.lines.at(-2)!, /AUTH_FAILED 4 bytes$/);
   }));
 
 Deno.test("the super user may do everything, others only if ACL checks are skipped", async () => {

@@ -46,7 +46,7 @@ import { writeBuffer, writeOutcome, writeText } from "./reply_bytes.ts";
 import { SYNC_CONNECTED } from "./event_type.ts";
 import { type ConnectRequest, decodeConnect } from "./handshake.ts";
 import { handleRead, isRead } from "./read_request.ts";
-import type { Outcome, Replica } from "./replica.ts";
+import { hasSessionMoved, type Outcome, type Replica } from "./replica.ts";
 import { PASSWORD_BYTES, sessionPassword } from "./session_password.ts";
 import type { WatchTable } from "../tree/watch_table.ts";
 import type { WriterPool } from "./writer_pool.ts";
@@ -366,6 +366,11 @@ export class ClientConnection {
     if (opCode === OpCode.closeSession) this.#isClosingSession = true;
     const done = (outcome: Outcome) => {
       if (!this.#isOpen) return;
+      // This may be the client's only connection, if another server was late in handling an
+      // attempt that the client had abandoned. Reconnecting makes a server the owner again.
+      if (hasSessionMoved(outcome)) {
+        return this.close("its session has moved to another server");
+      }
       this.#queue.shift();
       const start = this.#beginReply(xid, outcome.zxid, outcome.errorCode);
       if (outcome.errorCode === 0) {
@@ -462,16 +467,19 @@ export class ClientConnection {
       this.#endFrame(start);
     } catch (error) {
       if (!(error instanceof SaslError)) throw error;
-      this.#endFrame(this.#beginReply(xid, 0n, zkErrors.AUTH_FAILED.code));
+      const start = this.#beginReply(xid, 0n, zkErrors.AUTH_FAILED.code);
+      // Java clients read the token before they look at the error code.
+      writeBuffer(this.#out, null);
+      this.#endFrame(start);
       this.finish(`its SASL authentication failed: ${error.message}`);
     }
   }
 
   #auth(xid: number, reader: Reader): void {
     reader.int32();
-    const scheme = reader.utf8(reader.int32());
-    const size = reader.int32();
-    const auth = size < 0 ? new Uint8Array(0) : reader.view(size);
+    // A null scheme or password has the size -1.
+    const scheme = reader.utf8(Math.max(0, reader.int32()));
+    const auth = reader.view(Math.max(0, reader.int32()));
     const proven = this.#owner.authenticate(scheme, auth);
     const code = proven === null ? zkErrors.AUTH_FAILED.code : 0;
     this.#endFrame(this.#beginReply(xid, 0n, code));

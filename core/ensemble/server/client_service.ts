@@ -51,6 +51,8 @@ export interface ServiceLimits {
   /** Total connections; 0 for no limit. */
   readonly connectionsMax: number;
   readonly inFlightMax: number;
+  /** How long a new connection may take to send its first request; no limit if 0 or omitted. */
+  readonly firstRequestTimeoutMs?: number;
 }
 
 export interface ServiceOptions {
@@ -58,6 +60,8 @@ export interface ServiceOptions {
   readonly limits: ServiceLimits;
   /** `user:base64` of the super user; `null` for none. */
   readonly superDigest: string | null;
+  /** Whether clients may authenticate with the scheme `digest`; they may if omitted. */
+  readonly allowsDigest?: boolean;
   /** The certificate subject of the super user; none if omitted. */
   readonly superSubject?: string | null;
   /** The users that may authenticate with SASL; none if omitted. */
@@ -93,7 +97,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
   readonly #connections = new Set<ClientConnection>();
   readonly #bySession = new Map<bigint, ClientConnection>();
   readonly #countByHost = new Map<string, number>();
-  readonly #listeners: { close(): void }[] = [];
+  readonly #listeners = new Map<Address, { close(): void }>();
   #replica: Replica | null = null;
   #lastSessionId = 0n;
 
@@ -137,8 +141,15 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     const { host } = this.#options;
     const accept = (io: Connection) => this.#accept(io);
     const listener = await host.net.listen(address, accept, tls);
-    this.#listeners.push(listener);
-    return listener.address;
+    const { address: bound } = listener;
+    this.#listeners.set(bound, listener);
+    return bound;
+  }
+
+  /** Closes a port; its connections stay open. @param address As `listen` returned it. */
+  stopListening(address: Address): void {
+    this.#listeners.get(address)?.close();
+    this.#listeners.delete(address);
   }
 
   /** Serves from a replica from now on, or, with `null`, disconnects all clients. */
@@ -151,7 +162,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
   }
 
   close(): void {
-    for (const listener of this.#listeners.splice(0)) listener.close();
+    for (const address of this.#listeners.keys()) this.stopListening(address);
     this.#replica = null;
     for (const connection of [...this.#connections]) {
       connection.close("the server is shutting down");
@@ -187,6 +198,9 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
   }
 
   authenticate(scheme: string, auth: Uint8Array): readonly Identity[] | null {
+    if (scheme === "digest" && this.#options.allowsDigest === false) {
+      return null;
+    }
     return authenticate(scheme, auth, this.#options.superDigest);
   }
 
@@ -355,7 +369,20 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     }
     this.#countByHost.set(peerHost, count + 1);
     this.#connections.add(connection);
-    connection.run().catch((error) => this.#options.onFatal(error));
+    connection.run().catch((error) => this.#options.onFatal(error))
+      .finally(this.#closeIfSilent(connection));
+  }
+
+  /** Idle sockets would use up the connection limits. @returns A function that cancels the timeout. */
+  #closeIfSilent(connection: ClientConnection): () => void {
+    const { host, limits: { firstRequestTimeoutMs = 0 } } = this.#options;
+    if (firstRequestTimeoutMs <= 0) return () => {};
+    return host.clock.after(firstRequestTimeoutMs, () => {
+      if (connection.sessionId !== 0n || connection.receivedCount > 0) return;
+      connection.close(
+        `it sent no request within ${firstRequestTimeoutMs} ms (nio.sessionlessCnxnTimeout)`,
+      );
+    });
   }
 
   /** The server id in the high byte, then the time of the first session, then a counter. */

@@ -18,8 +18,26 @@ import {
 /** A name with a number or a string; fractions are formatted as in Java. */
 type Fact = readonly [string, number | string];
 
+/** Counts the writes that hard quotas have rejected. */
+export const QUOTA_ERRORS = "quota_exceeded_error_per_namespace";
+
+/** The values of `QUOTA_ERRORS`, by top-level znode. */
+export function quotaErrorCounts({ service }: ServerView): [string, number][] {
+  return [...service.replica()?.quotaErrorCounts?.() ?? []];
+}
+
 /** Names and values, in ZooKeeper's order. */
 export function monitorFacts(view: ServerView): Fact[] {
+  return [
+    ...serverFacts(view),
+    ...quotaErrorCounts(view).map((
+      [namespace, count],
+    ): Fact => [`${namespace}_${QUOTA_ERRORS}`, count]),
+  ];
+}
+
+/** The metrics whose names are fixed. */
+export function serverFacts(view: ServerView): Fact[] {
   return [
     ["version", versionLine(view)],
     ["server_state", modeOf(view) ?? "leaderelection"],

@@ -9,7 +9,7 @@ import { plainReply } from "../../platform/http/http_reply.ts";
 import { expectMethod } from "../../platform/http/http_request.ts";
 import type { HttpRoute } from "../../platform/http/http_server.ts";
 import { jolokiaRoute } from "../../platform/monitor/jolokia.ts";
-import { only } from "../../platform/monitor/mbean.ts";
+import { only, subjects } from "../../platform/monitor/mbean.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
 import { processSeries } from "../../platform/monitor/process_mbeans.ts";
 import {
@@ -20,7 +20,11 @@ import {
   type Series,
   type SeriesName,
 } from "../../platform/monitor/prometheus.ts";
-import { monitorFacts } from "./monitor_facts.ts";
+import {
+  QUOTA_ERRORS,
+  quotaErrorCounts,
+  serverFacts,
+} from "./monitor_facts.ts";
 import { DOMAIN, serverMbeans, TREE } from "./server_mbeans.ts";
 import { roleOf, type ServerView } from "./server_view.ts";
 import { strimzi } from "../../platform/monitor/kafka_names.ts";
@@ -48,7 +52,7 @@ export function monitorRoutes(view: ServerView): HttpRoute {
     switch (request.path) {
       case "/metrics":
         return metricsReply(
-          metricsText([...providerSeries(view), ...lasting]),
+          metricsText([...providerSeries(view), quotaSeries(view), ...lasting]),
           new JobTurn(clock),
         );
       case "/livez":
@@ -85,13 +89,26 @@ const exporterNames: Naming = ({ domain, keys }, attribute) => {
 };
 
 function providerSeries(view: ServerView): Series[] {
-  return monitorFacts(view).filter(([, value]) => !Number.isNaN(Number(value)))
+  return serverFacts(view).filter(([, value]) => !Number.isNaN(Number(value)))
     .map(([name, value]) => ({
       ...providerName(name),
       help: "As reported by mntr.",
       subjects: only(value),
       read: Number,
     }));
+}
+
+function quotaSeries(view: ServerView): Series {
+  const counts = new Map(quotaErrorCounts(view));
+  return {
+    name: QUOTA_ERRORS,
+    kind: "untyped",
+    help: "Writes that a hard quota has rejected.",
+    subjects: subjects(() => [...counts.keys()], {
+      key: (namespace) => namespace,
+    }),
+    read: (namespace) => counts.get(String(namespace))!,
+  };
 }
 
 function providerName(name: string): SeriesName {

@@ -4,6 +4,7 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Internals".
 
+import { zkErrors } from "../../platform/wire/zookeeper/errors.ts";
 import type { Identity } from "../tree/acl.ts";
 import type { Txn, TxnContext } from "../tree/txn.ts";
 import type { Applied, ZnodeTree } from "../tree/znode_tree.ts";
@@ -46,6 +47,15 @@ export function outcomeOf(
   return { zxid, errorCode, txn, applied };
 }
 
+/** Whether the leader has rejected a request because another server owns its session. */
+export function hasSessionMoved({ errorCode, txn }: Outcome): boolean {
+  const { code } = zkErrors.SESSION_MOVED;
+  // An Apache ZooKeeper leader reports it in a step of a multi.
+  return txn?.kind === "multi"
+    ? txn.txns.some((step) => step.kind === "error" && step.err === code)
+    : errorCode === code;
+}
+
 /** The outcome of a request that changes nothing. */
 export function nothingApplied(zxid: bigint): Outcome {
   return { zxid, errorCode: 0, txn: null, applied: null };
@@ -76,6 +86,8 @@ export interface Replica {
   revalidate(sessionId: bigint, timeoutMs: number): Promise<boolean>;
   /** When sessions expire, on the monotonic clock, if this server decides that. */
   sessionDeadlines?(): Iterable<[bigint, number]>;
+  /** See `Decider.quotaErrorCounts`; only on the server that decides requests. */
+  quotaErrorCounts?(): Iterable<[string, number]>;
 }
 
 /** The events that a replica's owner sends to the client side. */

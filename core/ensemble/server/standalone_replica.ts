@@ -63,7 +63,6 @@ export class StandaloneReplica implements Replica {
       clock,
       tree: store.tree,
       tickMs: options.tickMs,
-      selfId: options.serverId,
       rules: options.rules,
       lastZxid: store.tree.lastZxid,
       expire: (sessionId) => this.#close(sessionId),
@@ -99,6 +98,10 @@ export class StandaloneReplica implements Replica {
 
   sessionDeadlines(): Iterable<[bigint, number]> {
     return this.#order.sessionDeadlines();
+  }
+
+  quotaErrorCounts(): Iterable<[string, number]> {
+    return this.#order.quotaErrorCounts();
   }
 
   /** Stops deciding requests; those in progress still complete. */

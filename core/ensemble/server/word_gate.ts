@@ -1,6 +1,6 @@
 // Decides which four-letter commands are served, and to which clients:
 // `4lw.commands.whitelist`. If it is unset, localhost may use all of them and other
-// hosts only `srvr`, because some reveal paths and sessions.
+// hosts only those that are always enabled, because some reveal paths and sessions.
 //
 // The code of the commands is loaded on first use.
 
@@ -12,8 +12,6 @@ const WORDS: ReadonlySet<string> = new Set([
   ...["dump", "wchs", "wchc", "wchp", "dirs", "isro", "gtmk", "stmk", "hash"],
   "lsnr",
 ]);
-/** The command that other hosts may use if nothing is configured. */
-const OPEN_TO_ALL = "srvr";
 
 /**
  * Returns the handler of four-letter commands.
@@ -25,10 +23,9 @@ export function wordGate(
   view: () => ServerView | null,
   config: CoordinatorConfig,
 ): (word: string, peerHost: string) => Promise<string> | null {
-  const allowed = config["4lw.commands.whitelist"];
   return (word, peerHost) => {
     if (!WORDS.has(word)) return null;
-    if (!isAllowed(word, peerHost, allowed)) {
+    if (!isAllowed(word, peerHost, config)) {
       return Promise.resolve(
         `${word} is not executed because it is not in the whitelist.\n`,
       );
@@ -50,10 +47,14 @@ async function responseOf(view: ServerView, word: string): Promise<string> {
 function isAllowed(
   word: string,
   peerHost: string,
-  allowed: readonly string[] | null,
+  config: CoordinatorConfig,
 ): boolean {
+  // Status checks use srvr, and read-only clients look for a writable server with isro.
+  if (word === "srvr") return true;
+  if (word === "isro" && config["readonlymode.enabled"]) return true;
+  const allowed = config["4lw.commands.whitelist"];
   if (allowed !== null) return allowed.includes("*") || allowed.includes(word);
-  return word === OPEN_TO_ALL || isLoopback(peerHost);
+  return isLoopback(peerHost);
 }
 
 /** Whether an address is a loopback address. */

@@ -75,7 +75,7 @@ export function resolveAcl(
       const proven = identities.filter(isProven);
       if (proven.length === 0) throw new ZkError("INVALID_ACL", path);
       for (const each of proven) resolved.push({ perms, id: each });
-    } else if (isValid(id) || furtherSchemes.includes(id.scheme)) {
+    } else if (isValid(id, furtherSchemes)) {
       resolved.push(entry);
     } else throw new ZkError("INVALID_ACL", path);
   }
@@ -174,12 +174,22 @@ function matches(identity: Identity, named: Identity): boolean {
   return network !== null && address !== null && inNetwork(address, network);
 }
 
-function isValid({ scheme, id }: Identity): boolean {
+function isValid(
+  { scheme, id }: Identity,
+  furtherSchemes: readonly string[],
+): boolean {
+  if (scheme !== "ip" && !furtherSchemes.includes(scheme)) return false;
   switch (scheme) {
     case "digest":
       return id.split(":").length === 2;
     case "ip":
       return parseNetwork(id) !== null;
+    case "sasl":
+      // A name with a realm is a Kerberos principal: NAME[/HOST]@REALM.
+      return !id.includes("@") || /^[^/@]*(\/[^/@]*)?@[^/@]*$/.test(id);
+    case "x509":
+      // A distinguished name starts with an attribute, such as CN=.
+      return /^(\s*[\w.]+\s*=|$)/.test(id);
     default:
       return false;
   }

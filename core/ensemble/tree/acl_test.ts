@@ -94,3 +94,21 @@ Deno.test("authenticate() identifies a client, and the super user by digest", ()
     equal(authenticate(scheme, bytes, root), null, scheme);
   }
 });
+
+Deno.test("resolveAcl() rejects malformed principals and subjects", () => {
+  const resolve = (scheme: string, id: string) =>
+    resolveAcl("/a", [{ perms: 31, id: { scheme, id } }], [], {
+      furtherSchemes: ["sasl", "x509"],
+    });
+  for (const id of ["ann", "kafka/host", "kafka/host@REALM"]) {
+    equal(resolve("sasl", id).length, 1);
+  }
+  for (
+    const [scheme, id] of [["sasl", "a@B@C"], ["sasl", "a@B/c"], [
+      "x509",
+      "ann",
+    ], ["", ""]]
+  ) {
+    throws(() => resolve(scheme, id), { errorName: "INVALID_ACL" }, id);
+  }
+});

@@ -109,6 +109,8 @@ interface OutstandingChange {
 
 /** Decides about requests, in the order in which their transactions will be applied. */
 export class Decider {
+  /** The writes that a hard quota has rejected, by the first segment of their path. */
+  readonly quotaErrorCounts = new Map<string, number>();
   readonly #tree: ZnodeTree;
   readonly #rules: Rules;
   /** Every change not applied yet, oldest first. */
@@ -413,6 +415,11 @@ export class Decider {
       { count, bytes },
     );
     if (broken === null) return;
+    const [, namespace] = limited.split("/");
+    this.quotaErrorCounts.set(
+      namespace,
+      (this.quotaErrorCounts.get(namespace) ?? 0) + 1,
+    );
     throw new ZkError("QUOTA_EXCEEDED", `${limited}: ${broken}`);
   }
 

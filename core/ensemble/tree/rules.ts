@@ -4,13 +4,13 @@
 export interface Rules {
   /** `extendedTypesEnabled`: TTL znodes can be created. */
   readonly extendedTypes: boolean;
-  /** `enforce.quota`: a write that exceeds a hard limit is rejected. */
+  /** `enforceQuota`: a write that exceeds a hard limit is rejected. */
   readonly enforcesQuota: boolean;
   /** `skipACL`: ACL checks are skipped. */
   readonly skipsAcl: boolean;
   /**
-   * Schemes that ACLs may use besides the built-in ones: `x509` if clients present
-   * certificates, and `sasl` if they authenticate with SASL.
+   * Schemes that ACLs may use besides `world`, `auth` and `ip`: `digest` unless it is
+   * disabled, `x509` if clients present certificates, and `sasl` if they use SASL.
    */
   readonly furtherSchemes: readonly string[];
   /** The maximum transaction size: servers would not read a larger one. */
@@ -22,7 +22,7 @@ export const DEFAULT_RULES: Rules = {
   extendedTypes: false,
   enforcesQuota: false,
   skipsAcl: false,
-  furtherSchemes: [],
+  furtherSchemes: ["digest"],
   // Twice `jute.maxbuffer`: that, and as much for what is added to a request.
   txnMaxBytes: 2 * 0xfffff,
 };

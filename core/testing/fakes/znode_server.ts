@@ -4,6 +4,10 @@
 import { KIB } from "../../platform/base/units.ts";
 import { ClientService } from "../../ensemble/server/client_service.ts";
 import { DEFAULT_RULES, type Rules } from "../../ensemble/tree/rules.ts";
+import {
+  hasSessionMoved,
+  type Replica,
+} from "../../ensemble/server/replica.ts";
 import { StandaloneReplica } from "../../ensemble/server/standalone_replica.ts";
 import { ZnodeStore } from "../../ensemble/storage/znode_store.ts";
 import type { Address, Host } from "../../platform/host/host.ts";
@@ -90,4 +94,17 @@ export async function startZnodeServer(
       await store.close();
     },
   };
+}
+
+/** Makes a server respond with SESSION_MOVED instead of closing the connection, as kq 0.12 does. */
+export function keepMovedConnections(replica: Replica): void {
+  const submit = replica.submit.bind(replica);
+  // The connection looks only at the steps of a multi.
+  const txn = { kind: "multi", txns: [] } as const;
+  replica.submit = (request, done) =>
+    submit(
+      request,
+      (outcome) =>
+        done(hasSessionMoved(outcome) ? { ...outcome, txn } : outcome),
+    );
 }

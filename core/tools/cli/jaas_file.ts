@@ -12,6 +12,7 @@ import type { CommandContext } from "./command.ts";
 import { readNamedFile, textOf } from "./read_text.ts";
 import { UsageError } from "./usage_error.ts";
 import type { Setting } from "../../platform/config/coordinator/coordinator_config_load.ts";
+import { isServerProperty } from "../../platform/config/coordinator/system_properties.ts";
 import { JMX, type JvmFlags } from "../../platform/config/jmx_flags.ts";
 
 const JAAS_PROPERTY = "java.security.auth.login.config";
@@ -68,10 +69,7 @@ export function zookeeperProperties(
   context: Pick<CommandContext, "process">,
 ): Setting[] {
   return systemProperties(context, ZOOKEEPER_VARIABLES).filter(({ key }) =>
-    /^(zookeeper\.|jute\.maxbuffer$|readonlymode\.enabled$)/.test(key) &&
-    // These are for the scripts, the logger and clients.
-    !/^zookeeper\.(log\.|root\.logger|jmx\.log4j|sasl\.client|clientCnxnSocket|client\.secure)/
-      .test(key)
+    isServerProperty(key)
   );
 }
 

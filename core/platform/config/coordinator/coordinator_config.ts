@@ -22,7 +22,13 @@ export const coordinatorRowsUsed = {
     default: null,
     importance: "high",
     doc: "Enabled four-letter words; * for all. If unset: all for local " +
-      "clients, srvr for remote ones.",
+      "clients. srvr is always enabled.",
+  },
+  "DigestAuthenticationProvider.enabled": {
+    type: "boolean",
+    default: true,
+    importance: "medium",
+    doc: "Whether clients and new ACLs may use the scheme digest.",
   },
   "DigestAuthenticationProvider.superDigest": {
     type: "password",
@@ -123,6 +129,13 @@ export const coordinatorRowsUsed = {
     importance: "low",
     doc: "Whether missing data directories are created.",
   },
+  "db.autocreate": {
+    type: "boolean",
+    default: true,
+    importance: "low",
+    doc:
+      "If false, a server without data votes only when all voters run, or if dataDir has the file initialize.",
+  },
   "digest.enabled": {
     type: "boolean",
     default: true,
@@ -145,6 +158,12 @@ export const coordinatorRowsUsed = {
     doc: "Leader election algorithm; there is only one.",
   },
   "enforce.quota": {
+    type: "boolean",
+    default: false,
+    importance: "low",
+    doc: "Alias of enforceQuota.",
+  },
+  "enforceQuota": {
     type: "boolean",
     default: false,
     importance: "medium",
@@ -214,6 +233,13 @@ export const coordinatorRowsUsed = {
     orElse: -1,
     importance: "medium",
     doc: "Minimum session timeout in milliseconds; -1 for 2 ticks.",
+  },
+  "nio.sessionlessCnxnTimeout": {
+    type: "int",
+    default: 10_000,
+    importance: "low",
+    doc:
+      "Milliseconds after which a connection that has sent no request is closed; 0 for no limit.",
   },
   "peerType": {
     type: "string",
@@ -311,7 +337,7 @@ export const coordinatorRowsUsed = {
     type: "string",
     default: null,
     importance: "medium",
-    doc: "SASL user that bypasses ACLs; also superUser.N.",
+    doc: "SASL user that bypasses ACLs; also superUser.NAME.",
   },
   "syncLimit": {
     type: "int",

@@ -10,6 +10,7 @@ import {
   coordinatorConfig,
 } from "./coordinator_config.ts";
 import { correctValues } from "./coordinator_corrections.ts";
+import { SYSTEM_PREFIX } from "./system_properties.ts";
 import { didYouMean } from "../did_you_mean.ts";
 import {
   coordinatorProtections,
@@ -67,17 +68,25 @@ export interface LoadedCoordinatorConfig {
   readonly doubts: readonly string[];
 }
 
-const SYSTEM_PREFIX = "zookeeper.";
 const SERVER_PREFIX = "server.";
+
+/** Settings by their other name. */
+const ALIASES: ReadonlyMap<string, string> = new Map([
+  ["enforce.quota", "enforceQuota"],
+  ["request_throttle_max_requests", "requestThrottleLimit"],
+]);
 
 /** Prefixes of settings that kq ignores. */
 const UNUSED_FAMILIES = [
   "X509AuthenticationProvider.",
   "authProvider.",
   "client.",
+  "connection_throttle_",
   "kerberos.",
+  "messageTracker.",
   "metricsProvider.",
   "netty.",
+  "pathStats.",
   "quorum.",
   "ssl.",
 ];
@@ -111,7 +120,7 @@ export function loadCoordinatorConfig(
   for (const key of [...texts.keys()].sort()) {
     const row = coordinatorConfig.row(key);
     if (row?.effect === "none" || isUnusedFamily(key)) withoutEffect.push(key);
-    else if (row === undefined && !/^superUser\.\d+$/.test(key)) {
+    else if (row === undefined && !key.startsWith("superUser.")) {
       const remark = unknownKey(key, positions);
       // Quotes, or white space that Java does not strip, around a required setting's
       // name.
@@ -179,9 +188,10 @@ function add(
   text: string,
   position: ConfigPosition,
 ): void {
-  const key = name.startsWith(SYSTEM_PREFIX)
+  const bare = name.startsWith(SYSTEM_PREFIX)
     ? name.slice(SYSTEM_PREFIX.length)
     : name;
+  const key = ALIASES.get(bare) ?? bare;
   if (isServer(key)) {
     const id = key.slice(SERVER_PREFIX.length);
     given.servers.push({ id, text: text.trim(), position });

@@ -9,6 +9,7 @@ import {
   sessionTimeouts,
   type Setting,
 } from "./coordinator_config_load.ts";
+import { isServerProperty } from "./system_properties.ts";
 
 const file = (text: string) => ({
   name: "zoo.cfg",
@@ -206,4 +207,43 @@ Deno.test("every coordinator setting that has an effect is read somewhere", () =
     const isUsed = coordinatorConfig.row(key)!.effect !== "none";
     if (!byRow.includes(key) && isUsed) ok(isRead(key), `${key} is read`);
   }
+});
+
+Deno.test("the two names of a setting override each other like one name", () => {
+  equal(load("enforce.quota=true").config.enforceQuota, true);
+  const flag = {
+    key: "enforce.quota",
+    text: "false",
+    source: "--enforce.quota",
+  };
+  equal(load("enforceQuota=true", [flag]).config.enforceQuota, false);
+  equal(
+    load("zookeeper.request_throttle_max_requests=7").config
+      .requestThrottleLimit,
+    7,
+  );
+});
+
+Deno.test("a server's JVM flag works or is reported, with and without the prefix", () => {
+  const properties = [
+    "znode.container.checkIntervalMs",
+    "znode.container.maxPerMinute",
+    "zookeeper.connection_throttle_tokens",
+    "zookeeper.superUser.ops",
+    "zookeeper.server.principal",
+    "log.level",
+  ].filter(isServerProperty).map((key) => ({
+    key,
+    text: "5",
+    source: "JVMFLAGS",
+  }));
+  const { config, withoutEffect, doubts, servers } = loadCoordinatorConfig({
+    properties,
+  });
+  equal(config["znode.container.checkIntervalMs"], 5);
+  deepEqual(withoutEffect, [
+    "connection_throttle_tokens",
+    "znode.container.maxPerMinute",
+  ]);
+  deepEqual([doubts, servers], [[], []]);
 });

@@ -10,6 +10,12 @@ const flag = (doc: string) =>
 
 /** The rows of the authentication settings. */
 export const coordinatorRowsLogins = {
+  "SASLAuthenticationProvider.superPassword": {
+    type: "password",
+    default: null,
+    importance: "low",
+    doc: "Password of the SASL user super; overrides the JAAS file.",
+  },
   "enforce.auth.enabled": flag(
     "Whether clients must authenticate with one of enforce.auth.schemes.",
   ),
@@ -41,6 +47,12 @@ export const coordinatorRowsLogins = {
   "quorum.auth.serverRequireSasl": flag(
     "Whether other servers must authenticate to this one.",
   ),
+  "sasl.serverconfig": {
+    type: "string",
+    default: "Server",
+    importance: "low",
+    doc: "JAAS section with the users that clients authenticate as.",
+  },
   "security.strict": flag(
     "Whether startup fails if a port is open to the network without " +
       "authentication.",

@@ -23,6 +23,7 @@ const PASSWORD = "Password of the file.";
 const PASSWORD_PATH = "File with that password.";
 const TYPE = "Format of the file; detected from its contents.";
 const PROTOCOLS = "Enabled TLS versions.";
+const PROTOCOL = "TLSv1.3 disables TLS 1.2, unless enabledProtocols is set.";
 const CIPHERS = "Accepted only if it excludes nothing that kq offers.";
 const HOSTS = "Whether host names are verified against certificates.";
 const CLIENT_AUTH: ConfigRow & { readonly type: "string" } = {
@@ -39,6 +40,10 @@ const CLIENT_AUTH: ConfigRow & { readonly type: "string" } = {
 export const coordinatorRowsTls = {
   "X509AuthenticationProvider.superUser": text(
     "Certificate subject of the super user, who bypasses ACLs.",
+  ),
+  "admin.forceHttps": flag(
+    false,
+    "Whether the admin server uses HTTPS, with the keystore of ssl.quorum.",
   ),
   "client.portUnification": flag(
     false,
@@ -68,6 +73,7 @@ export const coordinatorRowsTls = {
   "ssl.keyStore.password": secret(PASSWORD),
   "ssl.keyStore.passwordPath": text(PASSWORD_PATH),
   "ssl.keyStore.type": text(TYPE),
+  "ssl.protocol": text(PROTOCOL),
   "ssl.quorum.ciphersuites": list(CIPHERS),
   "ssl.quorum.clientAuth": CLIENT_AUTH,
   "ssl.quorum.enabledProtocols": list(PROTOCOLS),
@@ -76,6 +82,7 @@ export const coordinatorRowsTls = {
   "ssl.quorum.keyStore.password": secret(PASSWORD),
   "ssl.quorum.keyStore.passwordPath": text(PASSWORD_PATH),
   "ssl.quorum.keyStore.type": text(TYPE),
+  "ssl.quorum.protocol": text(PROTOCOL),
   "ssl.quorum.trustStore.location": text(TRUST_STORE),
   "ssl.quorum.trustStore.password": secret(PASSWORD),
   "ssl.quorum.trustStore.passwordPath": text(PASSWORD_PATH),

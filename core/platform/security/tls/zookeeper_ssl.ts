@@ -51,11 +51,12 @@ export function ensembleSsl(
     const text = new TextDecoder().decode(host.readFile(path));
     return new Secret(text.replace(/\r?\n$/, ""));
   };
-  const protocols = config[`${prefix}.enabledProtocols`];
+  const protocols = config[`${prefix}.enabledProtocols`] ??
+    (config[`${prefix}.protocol`] === "TLSv1.3" ? ["TLSv1.3"] : VERSIONS);
   return {
     ...NOTHING_INLINE,
     "ssl.cipher.suites": config[`${prefix}.ciphersuites`],
-    "ssl.enabled.protocols": protocols ?? VERSIONS,
+    "ssl.enabled.protocols": protocols,
     "ssl.endpoint.identification.algorithm":
       config[`${prefix}.hostnameVerification`] ? "https" : "",
     "ssl.keystore.location": config[`${prefix}.keyStore.location`],

@@ -10,7 +10,8 @@ import { type JuteRecord, type JuteValue, record } from "./jute.ts";
 
 /** An identity in a scheme: `world:anyone`, `digest:user:base64`, … */
 export const aclId = record("Id", {
-  scheme: "ustring",
+  // A null scheme makes the ACL invalid, not the request malformed.
+  scheme: "looseUstring",
   // Some clients send null if no id is needed, as with `auth`.
   id: "looseUstring",
 });

@@ -57,6 +57,11 @@ export class EnsembleClient {
   #xid = 0;
   #isOver = false;
   #isClosing = false;
+  #nextServer: string | null = null;
+  /** While true, the workload does not close the session, which would hide one that cannot write. */
+  keepsSession = false;
+  /** Changes that succeeded. */
+  writeCount = 0;
   /** Changes that were acknowledged. */
   changeCount = 0;
   readCount = 0;
@@ -109,6 +114,12 @@ export class EnsembleClient {
     this.#wire?.close();
   }
 
+  /** Drops the connection, and tries this server first. */
+  reconnectTo(server: string): void {
+    this.#nextServer = server;
+    this.#wire?.close();
+  }
+
   /** Requests a change. @returns 0, or the error code. */
   async change(what: EnsembleChange): Promise<number> {
     const { reply, xid } = await this.#order(
@@ -118,6 +129,7 @@ export class EnsembleClient {
     );
     const proposal = this.#committed(xid, reply);
     this.judge(() => checkChange(reply, proposal));
+    if (reply.errorCode === 0) this.writeCount++;
     return reply.errorCode;
   }
 
@@ -184,9 +196,11 @@ export class EnsembleClient {
 
   async #oneConnection(): Promise<void> {
     const { host, servers, work } = this.#options;
+    const server = this.#nextServer ?? this.random.pick(servers);
+    this.#nextServer = null;
     const { wire, ticket } = await EnsembleWire.open(
       host,
-      this.random.pick(servers),
+      server,
       { ...this.#ticket, lastZxid: this.#lastZxid },
       this,
     );

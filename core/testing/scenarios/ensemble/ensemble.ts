@@ -1,6 +1,7 @@
 // A whole ensemble of three or five servers and sometimes an observer, with its clients,
-// under crashes with torn writes, partitions, slow links, stalls, failing disks and
-// drifting clocks. Then all faults end, and the ensemble must recover.
+// under crashes with torn writes, partitions, slow links, stalls, abandoned connection
+// attempts, failing disks and drifting clocks. Then all faults end: the ensemble must recover,
+// and every live session must be able to write.
 //
 // During the run, every transaction that is logged, applied or exposed is checked against
 // one history, and so is everything clients see. See the other files in this folder.
@@ -87,8 +88,10 @@ class EnsembleStory {
     const kinds = faultKinds.filter(() => this.#random.chance(0.4));
     this.#run.logger(`faults: ${kinds.join(", ") || "none"}`);
     if (kinds.length > 0) await this.#suffer(kinds);
+    for (const client of this.#clients) client.keepsSession = true;
     await this.#heal();
     await this.#beCalm();
+    await this.#expectWrites();
     await this.#end();
   }
 
@@ -132,7 +135,7 @@ class EnsembleStory {
       random,
       net: this.#net,
       servers: this.#servers,
-      clients: this.#clients.map(({ name }) => name),
+      clients: this.#clients,
       kinds,
       logger: (line) =>
         this.#run.logger(`${Math.round(this.#loop.nowMs)} ${line}`),
@@ -200,6 +203,21 @@ class EnsembleStory {
       );
       leader.sim.stall(this.#random.between(400, 3 * TICK_MS));
       await this.#wait(CALM_MS);
+    }
+  }
+
+  /** A session that is connected and gets responses may still have every write rejected. */
+  async #expectWrites(): Promise<void> {
+    const counts = this.#clients.map(({ writeCount }) => writeCount);
+    const untilMs = this.#loop.nowMs + HEALING_MS;
+    for (const [index, client] of this.#clients.entries()) {
+      while (client.writeCount === counts[index]) {
+        check(
+          this.#loop.nowMs < untilMs,
+          `${client.name}'s session ${hex(client.sessionId)} cannot write`,
+        );
+        await this.#wait(50);
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 import { strictEqual } from "node:assert/strict";
 import type { Clock } from "../../../platform/host/host.ts";
 import type { Epochs } from "../../../ensemble/quorum/epochs.ts";
+import { keepMovedConnections } from "../../fakes/znode_server.ts";
 import { expectCaught } from "../safeguards.ts";
 import { runScenario } from "../scenario.ts";
 import { ensembleScenario, runEnsemble } from "./ensemble.ts";
@@ -58,13 +59,13 @@ finds(
 finds(
   "a leader commits without a quorum",
   () => ({ isQuorum: (ids) => [...ids].length > 0 }),
-  /have both led|does not go on from|others behind|something else/,
+  /have both led|does not go on from|others behind|something else|reads .* where it is/,
 );
 
 finds(
   "a follower keeps what it should take back",
   () => ({ store: (store) => void (store.truncateTo = async () => {}) }),
-  /another tree|after|not had/,
+  /another tree|after|not had|has diverged/,
 );
 
 finds(
@@ -96,6 +97,12 @@ finds(
 );
 
 finds(
+  "a connection stays open after its session has moved",
+  () => ({ serving: keepMovedConnections }),
+  /session .* cannot write/,
+);
+
+finds(
   "watches are told late",
   () => ({
     clients: (clients, { clock }) => {
@@ -120,7 +127,7 @@ finds(
     },
   }),
   /is shown .* after/,
-  30,
+  39,
 );
 
 finds(

@@ -3,6 +3,7 @@
 
 import type { SimNet } from "../../sim/net.ts";
 import type { SimRandom } from "../../sim/random.ts";
+import type { EnsembleClient } from "./client.ts";
 import type { EnsembleServer } from "./server.ts";
 
 export const faultKinds = [
@@ -15,6 +16,7 @@ export const faultKinds = [
   "slow",
   "reset",
   "stall",
+  "abandoned connect",
   "disk error",
   "clock jump",
   "all down",
@@ -25,8 +27,7 @@ interface FaultsOptions {
   readonly random: SimRandom;
   readonly net: SimNet;
   readonly servers: readonly EnsembleServer[];
-  /** The client nodes. */
-  readonly clients: readonly string[];
+  readonly clients: readonly EnsembleClient[];
   readonly kinds: readonly FaultKind[];
   readonly logger: (line: string) => void;
   /** Runs a callback after a delay. */
@@ -86,6 +87,10 @@ export class EnsembleFaults {
         return net.resetConnections(target.name);
       case "stall":
         return target.sim.stall(random.between(50, 1500));
+      case "abandoned connect":
+        // The server reads the request after the client has connected to another one.
+        target.sim.stall(random.between(300, 900));
+        return random.pick(this.#options.clients).reconnectTo(target.name);
       case "all down":
         for (const each of up) each.crash(random.pick(["power", "kill"]));
         return;
@@ -96,7 +101,7 @@ export class EnsembleFaults {
 
   #disturbNet(kind: "partition" | "one way" | "slow", name: string): void {
     const { random, net, servers, clients, later } = this.#options;
-    const others = [...servers.map((each) => each.name), ...clients].filter(
+    const others = [...servers, ...clients].map((each) => each.name).filter(
       (other) => other !== name && random.chance(0.7),
     );
     for (const other of others) {

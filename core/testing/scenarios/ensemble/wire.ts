@@ -16,6 +16,8 @@ import { check } from "../scenario.ts";
 import { CLIENT_PORT } from "./server.ts";
 
 const CONNECT_TIMEOUT_MS = 500;
+/** Like real clients, this one tries several servers within its session timeout. */
+const ATTEMPTS_PER_TIMEOUT = 3;
 const PING_XID = -2;
 const EVENT_XID = -1;
 
@@ -99,7 +101,10 @@ export class EnsembleWire {
       timeoutMs: CONNECT_TIMEOUT_MS,
     });
     const wire = new EnsembleWire(host, io, server, owner);
-    const cancel = host.clock.after(ticket.timeoutMs, () => wire.close());
+    const cancel = host.clock.after(
+      ticket.timeoutMs / ATTEMPTS_PER_TIMEOUT,
+      () => wire.close(),
+    );
     try {
       const request = new Writer();
       request.int32(0);

@@ -22,8 +22,10 @@ export async function ensembleWork(client: EnsembleClient): Promise<void> {
 
 type Work = (client: EnsembleClient) => Promise<unknown>;
 
-function pick({ random }: EnsembleClient): Work {
-  if (random.chance(0.03)) return (client) => client.closeSession();
+function pick({ random, keepsSession }: EnsembleClient): Work {
+  if (random.chance(0.03) && !keepsSession) {
+    return (client) => client.closeSession();
+  }
   return random.pick([
     raiseCounter,
     raiseCounter,
