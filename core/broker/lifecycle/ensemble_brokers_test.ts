@@ -1,8 +1,10 @@
 // Brokers on an external coordinator, each on its own machine: what each owns, and what
 // happens to it when brokers, connections or sessions end.
 
-import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
+import { createAdmin } from "../../client/admin.ts";
+import { connectZooKeeper } from "../../client/zookeeper/zookeeper_client.ts";
 import { createConsumer } from "../../client/consumer.ts";
 import { createProducer } from "../../client/producer.ts";
 import { type Host, sleep } from "../../platform/host/host.ts";
@@ -27,6 +29,10 @@ import {
   findCoordinatorResponse,
 } from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import { caseCount } from "../../testing/thoroughness.ts";
+import { loadLazyModules } from "../../testing/lazy_modules.ts";
+import { dataHealth } from "../../tools/health/data_health.ts";
+
+await loadLazyModules();
 
 const SESSION_MS = 6000;
 
@@ -517,4 +523,29 @@ Deno.test("a transaction ends in a partition whose broker was offline meanwhile"
     deepEqual(await committedValues(world.host(1), "t", 3), ["v0", "v1", "v2"]);
     await producer.close();
     for (const each of brokers) await each.stop();
+  }));
+
+Deno.test("health reports a broker whose metadata writes are denied", () =>
+  withMachines(1, async (world) => {
+    const broker = await world.start(1);
+    const host = world.host(1);
+    const admin = createAdmin(host, { "bootstrap.servers": "b1:9092" });
+    const problems = async () => (await dataHealth(admin, [1])).problems.join();
+    const zk = await connectZooKeeper({
+      host,
+      connect: "zk:2181/kafka/main",
+      timeoutMs: SESSION_MS,
+    });
+    await zk.setAcl("/brokers/topics", [{
+      perms: 1,
+      id: { scheme: "world", id: "anyone" },
+    }], -1);
+    await zk.close();
+    equal(await problems(), "");
+    await rejects(broker.createTopic("t"));
+    match(await problems(), /^broker 1 cannot write its metadata: NO_AUTH/);
+    await sleep(host.clock, 61_000);
+    equal(await problems(), "");
+    await admin.close();
+    await broker.stop();
   }));

@@ -217,6 +217,7 @@ async function openSession(instance: BrokerInstance): Promise<ZnodeClient> {
     await connectZnodes(instance.loggerOf("session")),
     host.clock,
     instance.metrics.session,
+    instance.loggerOf("session"),
   );
   instance.ownSession(znodes);
   return znodes;

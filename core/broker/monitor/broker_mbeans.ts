@@ -108,6 +108,10 @@ function sessionRows({ metrics: { session } }: Broker): MbeanRow[] {
       }),
     ...new Rows("kafka.server:type=ZooKeeperClientMetrics", only(null))
       .histograms({ ZooKeeperRequestLatencyMs: () => session.latency }),
+    ...new Rows("kq:type=MetadataWrites", only(null)).plain({
+      long: { Failing: () => Number(session.writeProblem() !== null) },
+      string: { Message: () => session.writeProblem() ?? "" },
+    }),
   ];
 }
 

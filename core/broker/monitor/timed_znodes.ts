@@ -1,17 +1,22 @@
-// Wraps a coordinator session to time its calls and count its disconnects.
+// Wraps a coordinator session to time its calls, track its writes and count its disconnects.
 
+import type { Logger } from "../../platform/base/logger.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import type { SessionMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { MetadataWrites } from "./metadata_writes.ts";
 
 /** @param znodes Must be connected. */
 export function timedZnodes(
   znodes: ZnodeClient,
   clock: Clock,
   metrics: SessionMetrics,
+  logger: Logger,
 ): ZnodeClient {
   countStates(znodes, metrics);
+  const writes = new MetadataWrites(clock, logger);
+  metrics.writeProblem = () => writes.problem;
   const timed = <T>(call: Promise<T>) => {
     const beganMs = clock.monotonicMs();
     const end = (outcome: unknown) => {
@@ -28,13 +33,13 @@ export function timedZnodes(
     get livesUntilMs() {
       return znodes.livesUntilMs;
     },
-    create: (...given) => timed(znodes.create(...given)),
+    create: (...given) => timed(writes.track(znodes.create(...given))),
     get: (...given) => timed(znodes.get(...given)),
     exists: (...given) => timed(znodes.exists(...given)),
-    set: (...given) => timed(znodes.set(...given)),
+    set: (...given) => timed(writes.track(znodes.set(...given))),
     children: (...given) => timed(znodes.children(...given)),
-    delete: (...given) => timed(znodes.delete(...given)),
-    multi: (...given) => timed(znodes.multi(...given)),
+    delete: (...given) => timed(writes.track(znodes.delete(...given))),
+    multi: (...given) => timed(writes.track(znodes.multi(...given))),
     onState: (run) => znodes.onState(run),
     checkReconnects: (check) => znodes.checkReconnects?.(check),
     close: () => znodes.close(),

@@ -71,6 +71,8 @@ export class SessionMetrics {
   readonly expiries = new Meter();
   readonly authFailures = new Meter();
   isConnected = false;
+  /** Why the broker cannot write its metadata; `null` if it can. */
+  writeProblem: () => string | null = () => null;
 }
 
 /** Totals since the broker started. */

@@ -8,6 +8,7 @@ import { maintenanceOf } from "../brokers/maintenance.ts";
 export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kafka.server:type=SessionExpireListener,name=SessionState",
   "kafka.log:type=LogManager,name=LogDirectoryOffline,*",
+  "kq:type=MetadataWrites",
   "kq:type=SetAsideLogs",
   "kq:type=DataLoss,*",
   "kq:type=Recovery",
@@ -81,6 +82,12 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
     );
   }
   for (const { id, mbeans } of brokers) {
+    for (const { attributes } of called(mbeans, "MetadataWrites")) {
+      if (!attributes.Message || cutOff.includes(id)) continue;
+      problems.push(
+        `broker ${id} cannot write its metadata: ${attributes.Message}`,
+      );
+    }
     for (const { keys, attributes } of called(mbeans, "LogDirectoryOffline")) {
       if (!Number(attributes.Value)) continue;
       problems.push(

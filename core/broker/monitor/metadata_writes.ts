@@ -1,0 +1,66 @@
+// Notices when a broker's metadata writes hang or are denied. Its session can look healthy
+// meanwhile, because pings and reads do not pass through the ensemble's leader.
+
+import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+
+const STALL_MS = 10_000;
+/** No later write may show that the cause is gone, so a denial is reported for this long. */
+const DENIAL_MS = 60_000;
+const STALL = `no write has completed for ${
+  STALL_MS / 1000
+} s (check the coordinator ensemble or the controllers)`;
+
+/** Tracks the writes of one broker, and logs when they start to fail. */
+export class MetadataWrites {
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  #pendingCount = 0;
+  #isStalled = false;
+  #denial: { readonly text: string; readonly untilMs: number } | null = null;
+  #cancelTimer = (): void => {};
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** Why the broker cannot write; `null` if it can. */
+  get problem(): string | null {
+    if (this.#isStalled) return STALL;
+    const denial = this.#denial;
+    return denial !== null && this.#clock.monotonicMs() < denial.untilMs
+      ? denial.text
+      : null;
+  }
+
+  /** @returns The same promise. */
+  track<T>(write: Promise<T>): Promise<T> {
+    if (this.#pendingCount++ === 0) this.#startTimer();
+    write.then(() => this.#completed(null), (error) => this.#completed(error));
+    return write;
+  }
+
+  #startTimer(): void {
+    this.#cancelTimer = this.#clock.after(STALL_MS, () => {
+      this.#isStalled = true;
+      this.#logger(`Cannot write metadata: ${STALL}`, WARN);
+    });
+  }
+
+  #completed(error: unknown): void {
+    this.#cancelTimer();
+    if (--this.#pendingCount > 0) this.#startTimer();
+    if (this.#isStalled && error === null) {
+      this.#logger("Metadata writes complete again", INFO);
+    }
+    this.#isStalled = false;
+    if (!isZkError(error, "NO_AUTH", "QUOTA_EXCEEDED")) return;
+    const text = `${error.message} (check the znode's ACL and quota)`;
+    if (this.problem === null) {
+      this.#logger(`Cannot write metadata: ${text}`, WARN);
+    }
+    this.#denial = { text, untilMs: this.#clock.monotonicMs() + DENIAL_MS };
+  }
+}
