@@ -12,32 +12,11 @@ import type { CommandContext } from "./command.ts";
 import { readNamedFile, textOf } from "./read_text.ts";
 import { UsageError } from "./usage_error.ts";
 import type { Setting } from "../../platform/config/coordinator/coordinator_config_load.ts";
-import { isServerProperty } from "../../platform/config/coordinator/system_properties.ts";
+import { isServerProperty } from "../../platform/config/coordinator/server_properties.ts";
+import { systemProperties } from "../../platform/config/system_properties.ts";
 import { JMX, type JvmFlags } from "../../platform/config/jmx_flags.ts";
 
 const JAAS_PROPERTY = "java.security.auth.login.config";
-
-/** Every JVM reads the first two before its command line, and the last one after it. */
-const withJvmVariables = (
-  variables: readonly string[],
-) => ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", ...variables, "_JAVA_OPTIONS"];
-
-/** The `-Dkey=value` flags in environment variables, in the order in which they apply. */
-function systemProperties(
-  context: Pick<CommandContext, "process">,
-  variables: readonly string[],
-): Setting[] {
-  return withJvmVariables(variables).flatMap((source) =>
-    (context.process.env(source)?.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [])
-      .flatMap(
-        (word) => {
-          const [, key, text = ""] = /^-D([^=]+)(?:=(.*))?$/s
-            .exec(word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2")) ?? [];
-          return key === undefined ? [] : [{ key, text, source }];
-        },
-      )
-  );
-}
 
 /** The flags that a JVM would get from the scripts of Kafka or, with its variables, of ZooKeeper. */
 export function jvmFlags(

@@ -16,6 +16,7 @@
 // and Maven. README.md in the parent folder explains the adapter.
 
 import { dirname } from "node:path";
+import { installKerberos } from "../../harness/environment/kerberos_realm.ts";
 import {
   kafkaTestsClassPath,
   SMALL_JVM,
@@ -37,6 +38,7 @@ const SAMPLE = [
 
 async function install(usesKafka: boolean): Promise<Adapter> {
   const jars = requireJars(await kafkaTestsClassPath());
+  await installKerberos();
   return {
     classPath: await compileFolder(jars, new URL("adapter", import.meta.url)),
     javaPackage: "kq.kafkatests",

@@ -10,7 +10,7 @@ import {
   coordinatorConfig,
 } from "./coordinator_config.ts";
 import { correctValues } from "./coordinator_corrections.ts";
-import { SYSTEM_PREFIX } from "./system_properties.ts";
+import { SYSTEM_PREFIX } from "./server_properties.ts";
 import { didYouMean } from "../did_you_mean.ts";
 import {
   coordinatorProtections,

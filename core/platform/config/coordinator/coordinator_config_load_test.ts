@@ -9,7 +9,7 @@ import {
   sessionTimeouts,
   type Setting,
 } from "./coordinator_config_load.ts";
-import { isServerProperty } from "./system_properties.ts";
+import { isServerProperty } from "./server_properties.ts";
 
 const file = (text: string) => ({
   name: "zoo.cfg",

@@ -123,11 +123,18 @@ finds(
         connect.call(clients, connection, { ...request, lastZxidSeen: 0n });
     },
     serving: (replica) => {
-      replica.revalidate = () => Promise.resolve(true);
+      // Waiting for the leader's response would let the server catch up.
+      const revalidate = replica.revalidate.bind(replica);
+      replica.revalidate = (sessionId, timeoutMs) => {
+        const isAlive = revalidate(sessionId, timeoutMs);
+        return replica.tree.sessions.has(sessionId)
+          ? Promise.resolve(true)
+          : isAlive;
+      };
     },
   }),
   /is shown .* after/,
-  39,
+  30,
 );
 
 finds(
