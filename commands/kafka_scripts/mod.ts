@@ -119,6 +119,11 @@ export const kafkaScripts: CommandTable = [
     load: () => import("./topics.ts"),
   },
   {
+    name: "zkCli.sh",
+    summary: "Read and change znodes",
+    load: () => import("./zk_cli.ts"),
+  },
+  {
     name: "zkServer.sh",
     summary: "Start, stop or check a coordinator",
     load: () => import("./zk_server.ts"),
@@ -132,5 +137,10 @@ export const kafkaScripts: CommandTable = [
     name: "zookeeper-server-stop.sh",
     summary: "Stop the coordinators that a script started",
     load: () => import("./zookeeper_server_stop.ts"),
+  },
+  {
+    name: "zookeeper-shell.sh",
+    summary: "Read and change znodes",
+    load: () => import("./zookeeper_shell.ts"),
   },
 ];

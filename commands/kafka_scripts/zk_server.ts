@@ -5,9 +5,10 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { normalPath } from "../../core/platform/config/broker/broker_checks.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
 import { serverStatus } from "../../core/ensemble/server_status.ts";
-import { sleep } from "../../core/platform/host/host.ts";
+import { HostError, sleep } from "../../core/platform/host/host.ts";
 import { text } from "./_script.ts";
 import { runServer, startDaemon, startedServers } from "./_servers.ts";
 
@@ -20,7 +21,7 @@ type Action = (context: CommandContext, path: string) => Promise<number>;
 
 const serverOf = (context: CommandContext, path: string) =>
   startedServers(context, "coordinator").find(({ labels }) =>
-    labels.config === path
+    normalPath(labels.config ?? "") === path
   );
 
 async function until(
@@ -83,7 +84,11 @@ const status: Action = async (context, path) => {
     const id = decodeUtf8(
       readNamedFile(context, `${texts.get("dataDir")}/myid`),
     ).trim();
-    return texts.get(`server.${id}`)?.split(/[;:]/).at(-1);
+    const dynamic = texts.get("dynamicConfigFile")?.trim();
+    const servers = dynamic
+      ? parseProperties(readNamedFile(context, dynamic), dynamic).texts
+      : texts;
+    return servers.get(`server.${id}`)?.split(/[;:]/).at(-1);
   };
   const port = Number(texts.get("clientPort") ?? own());
   const host = texts.get("clientPortAddress")?.trim() ?? "localhost";
@@ -113,6 +118,58 @@ const ACTIONS: Readonly<Record<string, Action>> = {
   status,
 };
 
+/** The absolute path of the first configuration that exists, or else of the preferred one. */
+function configPath(
+  { process: own, host: { disk } }: CommandContext,
+  { config, link = "zkServer.sh" }: {
+    readonly config?: string;
+    readonly link?: string;
+  },
+  name = own.env("ZOOCFG") ?? "zoo.cfg",
+): string {
+  const absolute = (path: string) =>
+    normalPath(path.startsWith("/") ? path : `${own.workingDirectory}/${path}`);
+  if (name.includes("/")) return absolute(name);
+  const exists = (path: string) => {
+    try {
+      return disk.stat(path) !== null;
+    } catch (error) {
+      // PATH may list directories that this user cannot read.
+      if (error instanceof HostError) return false;
+      throw error;
+    }
+  };
+  const beside = (bin: string) => [`${bin}/../conf`, `${bin}/../etc/zookeeper`];
+  // A compiled executable learns only the name of a link in PATH.
+  const inPath = (own.env("PATH") ?? "").split(":").find((bin) =>
+    exists(absolute(`${bin}/${link}`))
+  );
+  const named = config ?? own.env("ZOOCFGDIR") ?? own.env("ZOO_CONF_DIR");
+  const directories = named !== undefined
+    ? [named, "."]
+    : link.includes("/")
+    ? [...beside(`${link}/..`), "conf", "."]
+    : ["conf", ".", ...inPath ? beside(inPath) : []];
+  const paths = directories.map((directory) =>
+    absolute(`${directory}/${name}`)
+  );
+  return paths.find(exists) ?? paths[0];
+}
+
+/** ZooKeeper's script runs these files, which often turn on authentication. */
+function warnOfEnvironmentFiles(
+  { host, note }: CommandContext,
+  configPath: string,
+): void {
+  for (const name of ["zookeeper-env.sh", "java.env"]) {
+    const path = normalPath(`${configPath}/../${name}`);
+    if (host.disk.stat(path) === null) continue;
+    note(
+      `kq does not run ${path}: export its variables, such as SERVER_JVMFLAGS, before the start`,
+    );
+  }
+}
+
 export default command({
   args: [
     { name: "ACTION", doc: Object.keys(ACTIONS).join(", ") },
@@ -124,12 +181,14 @@ export default command({
     },
   ],
   flags: {
-    config: text("The configuration directory (ZOOCFGDIR; default conf)"),
+    config: text(
+      "The configuration directory (ZOOCFGDIR; default ../conf beside a link, or conf)",
+    ),
+    link: text("The path of the link to kq; a link sets it itself"),
   },
   examples: ["kq zkServer.sh status zoo.cfg"],
   handlesSignals: true,
   run(context, { flags, args: [action, file] }) {
-    const { process: own, host: { disk } } = context;
     if (!Object.hasOwn(ACTIONS, action)) {
       throw new UsageError(
         `expected one of ${Object.keys(ACTIONS).join(", ")}, got ${
@@ -137,18 +196,10 @@ export default command({
         }`,
       );
     }
-    const name = file ?? own.env("ZOOCFG") ?? "zoo.cfg";
-    const directory = flags.config ?? own.env("ZOOCFGDIR") ??
-      own.env("ZOO_CONF_DIR") ?? "conf";
-    const found =
-      name.includes("/") || disk.stat(`${directory}/${name}`) === null
-        ? name
-        : `${directory}/${name}`;
-    const path = found.startsWith("/")
-      ? found
-      : `${own.workingDirectory}/${found.replace(/^\.\//, "")}`;
+    const path = configPath(context, flags, file);
     context.note(`Using config: ${path}`);
     readNamedFile(context, path);
+    if (action.includes("start")) warnOfEnvironmentFiles(context, path);
     return ACTIONS[action](context, path);
   },
 });

@@ -197,10 +197,13 @@ export function exists(path: string, onResponse?: TimedResponse) {
   return read(OpCode.exists, path, onResponse, readStat);
 }
 
+/** Stands for null data, which only its identity tells from empty data. */
+export const NULL_DATA: Uint8Array = new Uint8Array(0);
+
 export function getData(path: string, onResponse?: TimedResponse) {
   return read(OpCode.getData, path, onResponse, (reader) => {
     const { data, stat } = juteCodec(getDataResponse).decode(reader);
-    return { data: data ?? new Uint8Array(0), stat: toZnodeStat(stat) };
+    return { data: data ?? NULL_DATA, stat: toZnodeStat(stat) };
   });
 }
 

@@ -3,6 +3,7 @@
 import { run, type World } from "./run.ts";
 import type { CommandTable } from "./command.ts";
 import { ExitCode } from "./exit_code.ts";
+import { zookeeperScriptArgs } from "./zookeeper_scripts.ts";
 
 /** The release of Apache Kafka whose flags and output the scripts follow. */
 const KAFKA_VERSION = "4.4.0";
@@ -31,6 +32,7 @@ const SCRIPT_OF_CLASS: ReadonlyMap<string, string> = new Map([
   ["ShareGroupCommand", "kafka-share-groups.sh"],
   ["StorageTool", "kafka-storage.sh"],
   ["TopicCommand", "kafka-topics.sh"],
+  ["ZooKeeperMain", "zkCli.sh"],
 ]);
 
 /** @returns The exit code: as in Kafka's scripts, 1 for every failure. */
@@ -57,12 +59,13 @@ export async function runScript(
     return ExitCode.DONE;
   }
   // Kafka's parser also accepts a long flag with one dash, as in -daemon.
-  const args = rest.map((arg, index) =>
-    /^-[a-z][a-z.-]{3,}(=|$)/.test(arg) &&
-      !VALUE_MAY_HAVE_DASH.test(rest[index - 1] ?? "")
-      ? `-${arg}`
-      : arg
-  );
+  const args = zookeeperScriptArgs(name, word, rest) ??
+    rest.map((arg, index) =>
+      /^-[a-z][a-z.-]{3,}(=|$)/.test(arg) &&
+        !VALUE_MAY_HAVE_DASH.test(rest[index - 1] ?? "")
+        ? `-${arg}`
+        : arg
+    );
   const code = await run([name, ...args], {
     ...world,
     table: [...scripts, ...world.table],

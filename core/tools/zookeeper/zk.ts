@@ -18,7 +18,7 @@ import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./zk_tls.ts";
 import { readStandardInput } from "../cli/read_text.ts";
 
 /** Where ZooKeeper's own client looks for Java's options. */
-const CLIENT_VARIABLES = ["KAFKA_OPTS", "JVMFLAGS", "CLIENT_JVMFLAGS"];
+export const CLIENT_VARIABLES = ["KAFKA_OPTS", "JVMFLAGS", "CLIENT_JVMFLAGS"];
 const DEFAULT_SERVER = "127.0.0.1:2181";
 const DEFAULT_TIMEOUT_MS = 10_000;
 const SESSION_TIMEOUT_MS = 10_000;
@@ -46,7 +46,7 @@ export const zkFlags = {
   ...zkTlsFlags,
 } as const satisfies FlagRows;
 
-interface ZkFlags extends ZkTlsFlags {
+export interface ZkFlags extends ZkTlsFlags {
   readonly zookeeper: string | undefined;
   readonly auth: string | undefined;
   readonly timeout: number | undefined;
@@ -138,7 +138,8 @@ export function statFields(stat: ZnodeStat) {
   };
 }
 
-function hex(number: bigint): string {
+/** A zxid or session id. */
+export function hex(number: bigint): string {
   return `0x${BigInt.asUintN(64, number).toString(16)}`;
 }
 

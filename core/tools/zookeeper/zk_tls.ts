@@ -9,6 +9,7 @@ import { parseProperties } from "../../platform/config/properties.ts";
 import { provideValues } from "../../platform/config/providers.ts";
 import { readConfig } from "../../platform/config/table.ts";
 import type { Host } from "../../platform/host/host.ts";
+import type { SslConfig } from "../../platform/security/tls/ssl_config.ts";
 
 export const zkTlsFlags = {
   "zk-tls-config-file": {
@@ -40,9 +41,6 @@ export async function wayToCoordinator(
   const { brokerToEnsemble } = await import(
     "../../platform/security/tls/zookeeper_ssl.ts"
   );
-  const { renewedTlsClient } = await import(
-    "../../platform/security/tls/client_tls.ts"
-  );
   const file = parseProperties(readNamedFile(context, path), path);
   provideValues(file, provisionsOf(context));
   const config = readConfig(brokerConfig, file.texts, file);
@@ -51,8 +49,46 @@ export async function wayToCoordinator(
       `${path}: expected zookeeper.ssl.client.enable=true in it`,
     );
   }
+  return await withTls(host, brokerToEnsemble(config));
+}
+
+/**
+ * The host through which ZooKeeper's own client would connect.
+ *
+ * @param properties Its system properties, such as `zookeeper.client.secure`.
+ * @throws {ConfigError} If their keys cannot be used.
+ */
+export async function hostOfProperties(
+  host: Host,
+  properties: ReadonlyMap<string, string>,
+): Promise<Host> {
+  if (
+    properties.get("zookeeper.client.secure")?.trim().toLowerCase() !== "true"
+  ) return host;
+  const { loadCoordinatorConfig } = await import(
+    "../../platform/config/coordinator/coordinator_config_load.ts"
+  );
+  const { ensembleSsl } = await import(
+    "../../platform/security/tls/zookeeper_ssl.ts"
+  );
+  // Clients and servers have the same names for these.
+  const { config } = loadCoordinatorConfig({
+    properties: [...properties].filter(([key]) =>
+      key.startsWith("zookeeper.ssl.")
+    ).map(([key, text]) => ({ key, text, source: "client settings" })),
+  });
+  return (await withTls(host, ensembleSsl(config, "ssl", host))).host;
+}
+
+async function withTls(
+  host: Host,
+  ssl: SslConfig,
+): ReturnType<typeof wayToCoordinator> {
+  const { renewedTlsClient } = await import(
+    "../../platform/security/tls/client_tls.ts"
+  );
   const tls = await renewedTlsClient(
-    () => brokerToEnsemble(config),
+    () => ssl,
     host,
     "zookeeper.ssl",
   ).get();

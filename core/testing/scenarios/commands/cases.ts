@@ -654,6 +654,8 @@ export const QUORUM_CASES: readonly CommandCase[] = [
 export const EXEMPT: Readonly<Record<string, RegExp>> = {
   "a server, which runs until it is stopped":
     /^(.* (start|server)|console|run|streams run|.*-server-st(art|op).sh|zkServer.sh)(?<!^fault start)$/,
+  "has the exit codes of ZooKeeper's client, which zookeeper_scripts_test.ts checks":
+    /^(zkCli|zookeeper-shell).sh$/,
   "runs only while all brokers are stopped": /^cluster recover$/,
   "works on local files, and is no client":
     /^(version|completion|certs .*|cluster init|config defaults|log (dump|verify)|sql test|streams describe|kraft export|coordinator (backup|restore|verify)|kafka-(storage|dump-log|run-class).sh)$/,

@@ -1,0 +1,122 @@
+// scripts/conformance/zookeeper/shell_scripts.ts compares the shells' output with ZooKeeper's.
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { Host } from "../../core/platform/host/host.ts";
+import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
+import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
+import { startZnodeServer } from "../../core/testing/fakes/znode_server.ts";
+import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
+import { simHost } from "../../core/testing/sim/host.ts";
+import { runScript } from "../../core/tools/cli/run_script.ts";
+import { kafkaScripts } from "./mod.ts";
+
+await loadLazyModules();
+
+const SHELL = "zookeeper-shell.sh 127.0.0.1:2181";
+
+async function script(
+  host: Host,
+  line: string,
+  options: ConstructorParameters<typeof FakeProcess>[0] = {},
+) {
+  const process = new FakeProcess(options);
+  const code = await runScript(
+    line.split(" "),
+    { host, process, table: [] },
+    kafkaScripts,
+  );
+  return { code, out: process.stdout, err: process.stderr };
+}
+
+function withServer(test: (host: Host) => Promise<void>): Promise<void> {
+  const sim = simHost(1);
+  return sim.run(async () => {
+    const server = await startZnodeServer(sim.host, {
+      port: 2181,
+      directory: "/zk",
+    });
+    await test(sim.host);
+    await server.stop();
+  });
+}
+
+Deno.test("the shells run a command from their arguments", () =>
+  withServer(async (host) => {
+    equal(
+      (await script(
+        host,
+        "zkCli.sh -server 127.0.0.1:2181 create -s /a -- -data",
+      )).err,
+      "Created /a0000000000\n",
+    );
+    deepEqual(await script(host, `${SHELL} get /a0000000000`), {
+      code: 0,
+      out:
+        "Connecting to 127.0.0.1:2181\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null\n-data\n",
+      err: "",
+    });
+    for (
+      const [line, error] of [
+        [`${SHELL} get /b`, /^Node does not exist: \/b$/m],
+        [`${SHELL} deleteall /`, /root cannot be deleted/],
+        [`${SHELL} delete /a0000000000 7`, /version No is not valid/],
+        [`${SHELL} setAcl / world:anyone:x`, /expected SCHEME:ID:PERMISSIONS/],
+        [`${SHELL} constructor`, /Command not found/],
+        [
+          "zookeeper-shell 127.0.0.1:1 ls /",
+          /^KeeperErrorCode = ConnectionLoss for \/$/m,
+        ],
+      ] as const
+    ) {
+      const { code, err } = await script(host, line);
+      equal(code, 1, line);
+      match(err, error);
+    }
+  }));
+
+Deno.test("the shells continue after an error in standard input, but not after an unsupported command", () =>
+  withServer(async (host) => {
+    const stdin =
+      "get /a\r\n\ncreate /a\ncreate /a/b 'é b'\nget /a\nget -w /a/b\nrmr /a\nls /\nquit\nget /a";
+    const { code, out } = await script(host, SHELL, { stdin });
+    equal(code, 0);
+    match(
+      out,
+      /\nnull\né b\n\nWATCHER::\n\n.*type:NodeDeleted path:\/a\/b\n\[zookeeper\]\n$/,
+    );
+    const stopped = await script(host, SHELL, {
+      stdin: "connect other:2181\ncreate /a",
+    });
+    equal(stopped.code, 1);
+    match(stopped.err, /connect is not supported[^\n]*\n$/);
+  }));
+
+Deno.test("a link zkServer.sh finds the configuration beside its directory", () =>
+  withServer(async (host) => {
+    for (
+      const [directory, name] of [["/a/conf", "zoo.cfg"], [
+        "/a/bin",
+        "zkServer.sh",
+      ], ["/b/etc/zookeeper", "zoo.cfg"]]
+    ) {
+      host.disk.makeDirectory(directory);
+      writeFileUnsynced(
+        host.disk,
+        `${directory}/${name}`,
+        encodeUtf8("clientPort=1"),
+      );
+    }
+    for (
+      const [link, env, directory] of [
+        ["/a/bin/zkServer.sh", {}, "/a/conf"],
+        ["zkServer.sh", { PATH: "/bin:/a/bin" }, "/a/conf"],
+        ["/b/bin/zkServer.sh", { PATH: "/a/bin" }, "/b/etc/zookeeper"],
+        ["/b/bin/zkServer.sh", { ZOOCFGDIR: "/a/conf" }, "/a/conf"],
+      ] as const
+    ) {
+      const { out, err } = await script(host, `${link} status`, { env });
+      equal(err, `Using config: ${directory}/zoo.cfg\n`);
+      match(out, /^Error contacting service/m);
+    }
+  }));
