@@ -87,6 +87,14 @@ export class Layout implements Units {
       .map(({ length }) => length);
   }
 
+  /** The indexes of each topic's partitions. */
+  byTopic(): Map<string, number[]> {
+    return Map.groupBy(
+      this.partitions.keys(),
+      (index) => this.partitions[index].source.topic,
+    );
+  }
+
   placeOf(broker: number): number {
     return this.#placeOf[broker];
   }
@@ -118,6 +126,8 @@ export class Layout implements Units {
     ) {
       return BARRED;
     }
+    // Without a leader to replicate from, the move could not finish.
+    if (source.leader < 0 && before.includes(from)) return BARRED;
     if (!this.#isApart(index, from, to)) return BARRED;
     const isNew = !before.includes(to);
     if (isNew && !this.hasSpace(index, to)) return BARRED;

@@ -1,7 +1,7 @@
 // Chooses the preferred leaders, the first replica of each list. Reordering moves no
 // data, so leaders are spread evenly, with as few changes as possible.
 
-import { BARRED, type Units } from "./chains.ts";
+import { BARRED } from "./chains.ts";
 import { evenOut } from "./even_out.ts";
 import type { Share } from "./fair_shares.ts";
 import type { Layout } from "./layout.ts";
@@ -11,15 +11,17 @@ import type { Layout } from "./layout.ts";
  *
  * @param indexes The partitions that may be reordered.
  * @param balanced The brokers that may replace a preferred leader that keeps its replica.
+ * @param evenTopics Whether to even out each topic of the balanced brokers first, which may reorder all its partitions.
  */
 export function orderLeaders(
   layout: Layout,
   indexes: readonly number[],
   balanced: readonly number[],
+  evenTopics: boolean = false,
 ): void {
   const { partitions } = layout;
-  /** By partition; -1 if the order stays. */
-  const leaders = new Int32Array(partitions.length).fill(-1);
+  /** By partition. */
+  const leaders = Int32Array.from(partitions, ({ before }) => before[0]);
   const led = layout.brokers.map(() => 0);
   for (const partition of partitions) {
     const { before, now } = partition;
@@ -58,9 +60,75 @@ export function orderLeaders(
     led[leader]++;
     leaders[index] = leader;
   }
-  const units = new Leaders(layout, leaders, led, eligible);
-  evenOut(units, led, leaderShares(layout, led));
-  for (const index of indexes) {
+  const totalShares = leaderShares(layout, led);
+  const mayLead = (broker: number): boolean =>
+    totalShares[broker] !== null && reluctance[broker] === 0;
+  /** By partition: how many partitions of its topic each broker leads, if that has been evened out. */
+  const topicLed: (number[] | undefined)[] = partitions.map(() => undefined);
+  const spread = (
+    some: readonly number[],
+    counts: readonly number[],
+    shares: readonly (Share | null)[],
+    mayPass: (index: number, from: number, to: number) => boolean,
+  ): void =>
+    evenOut(
+      {
+        holderCount: layout.holderCount,
+        of: (broker) => some.filter((index) => leaders[index] === broker),
+        holdersOf: (index) => [leaders[index]],
+        cost: (index, from, to) => {
+          if (leaders[index] !== from || !mayPass(index, from, to)) {
+            return BARRED;
+          }
+          const [first] = partitions[index].before;
+          return Number(to !== first) - Number(from !== first);
+        },
+        pass: (index, from, to) => {
+          leaders[index] = to;
+          for (const each of [led, topicLed[index]]) {
+            if (each === undefined) continue;
+            each[from]--;
+            each[to]++;
+          }
+        },
+      },
+      counts,
+      shares,
+    );
+  const mayReorder = (index: number, from: number, to: number): boolean => {
+    const { now, source } = partitions[index];
+    return !source.isFixed && source.leader >= 0 && now.includes(to) &&
+      mayLead(from) && mayLead(to);
+  };
+  const topics = evenTopics
+    ? [...layout.byTopic().values()].filter((some) =>
+      some.length > 1 &&
+      some.some((index) =>
+        partitions[index].now.some((broker) => balanced.includes(broker))
+      )
+    )
+    : [];
+  for (const some of topics) {
+    const counts = led.map(() => 0);
+    for (const index of some) {
+      counts[leaders[index]]++;
+      topicLed[index] = counts;
+    }
+    spread(some, counts, equalShares(counts, mayLead), mayReorder);
+  }
+  // The totals are evened out only in ways that leave each topic as even as it is.
+  spread(
+    [...new Set([...indexes, ...topics.flat()])],
+    led,
+    totalShares,
+    (index, from, to) => {
+      const counts = topicLed[index];
+      return counts === undefined
+        ? eligible[index].includes(to)
+        : mayReorder(index, from, to) && counts[from] > counts[to];
+    },
+  );
+  for (const index of partitions.keys()) {
     const { now } = partitions[index];
     const leader = leaders[index];
     if (now[0] === leader) continue;
@@ -76,9 +144,18 @@ function leaderShares(
   { isOpen, held, brokers }: Layout,
   led: readonly number[],
 ): (Share | null)[] {
-  const takes = isOpen.map((open, broker) =>
-    open && held[broker] > 0 && !brokers[broker].isInMaintenance
+  return equalShares(
+    led,
+    (broker) =>
+      isOpen[broker] && held[broker] > 0 && !brokers[broker].isInMaintenance,
   );
+}
+
+function equalShares(
+  led: readonly number[],
+  hasShare: (broker: number) => boolean,
+): (Share | null)[] {
+  const takes = led.map((_, broker) => hasShare(broker));
   const count = takes.filter((each) => each).length;
   const sum = led.reduce(
     (sum, each, broker) => takes[broker] ? sum + each : sum,
@@ -86,53 +163,4 @@ function leaderShares(
   );
   const share = { low: Math.floor(sum / count), high: Math.ceil(sum / count) };
   return takes.map((each) => each ? share : null);
-}
-
-class Leaders implements Units {
-  readonly #layout: Layout;
-  readonly #leaders: Int32Array;
-  readonly #led: number[];
-  readonly #eligible: readonly (readonly number[])[];
-
-  constructor(
-    layout: Layout,
-    leaders: Int32Array,
-    led: number[],
-    eligible: readonly (readonly number[])[],
-  ) {
-    this.#eligible = eligible;
-    this.#layout = layout;
-    this.#leaders = leaders;
-    this.#led = led;
-  }
-
-  get holderCount(): number {
-    return this.#layout.holderCount;
-  }
-
-  of(broker: number): readonly number[] {
-    const found: number[] = [];
-    this.#leaders.forEach((leader, index) => {
-      if (leader === broker) found.push(index);
-    });
-    return found;
-  }
-
-  holdersOf(index: number): readonly number[] {
-    return [this.#leaders[index]];
-  }
-
-  cost(index: number, from: number, to: number): number {
-    const { before } = this.#layout.partitions[index];
-    if (this.#leaders[index] !== from || !this.#eligible[index].includes(to)) {
-      return BARRED;
-    }
-    return Number(to !== before[0]) - Number(from !== before[0]);
-  }
-
-  pass(index: number, from: number, to: number): void {
-    this.#leaders[index] = to;
-    this.#led[from]--;
-    this.#led[to]++;
-  }
 }

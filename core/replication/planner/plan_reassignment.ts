@@ -9,7 +9,8 @@
 //      wins. If the goal asks for balanced bytes, large replicas are swapped with small
 //      ones.
 //   4. Leaders are spread by the order of the lists, which moves nothing. A preferred
-//      leader that keeps its replica gives way only to a broker that is being balanced.
+//      leader that keeps its replica gives way only to a broker that is being balanced,
+//      unless the goal asks for even topics.
 
 import { BARRED } from "./chains.ts";
 import { evenOut } from "./even_out.ts";
@@ -25,6 +26,7 @@ import {
   PlanError,
   type PlannedBroker,
 } from "./plan_types.ts";
+import { TopicShares } from "./topic_shares.ts";
 
 export * from "./plan_types.ts";
 
@@ -65,11 +67,16 @@ export function planReassignment(
   if (goal.even === "all") {
     for (const index of bySize) separateNodes(layout, index);
   }
-  if (goal.even === "all" || goal.even.length > 0) {
-    const filled = goal.even === "all" ? null : numbersOf(layout, goal.even);
-    evenOut(layout, layout.held, sharesOf(layout), filled);
+  const filled = goal.even === "all" ? null : numbersOf(layout, goal.even);
+  const topics = goal.evenTopics && filled !== null
+    ? new TopicShares(layout, filled)
+    : undefined;
+  if (filled === null || filled.length > 0) {
+    const shares = sharesOf(layout);
+    topics?.fill(shares);
+    evenOut(layout, layout.held, shares, filled);
   }
-  spreadBytes(layout, "free");
+  spreadBytes(layout, "free", topics);
   if (goal.evenBytes) spreadBytes(layout, "paid");
   const changed = bySize.filter((index) => {
     const { now, before } = layout.partitions[index];
@@ -79,11 +86,8 @@ export function planReassignment(
   orderLeaders(
     layout,
     changed,
-    goal.even !== "all"
-      ? numbersOf(layout, goal.even)
-      : goal.keepsLeaders
-      ? []
-      : [...layout.brokers.keys()],
+    filled ?? (goal.keepsLeaders ? [] : [...layout.brokers.keys()]),
+    topics !== undefined,
   );
   return planOf(layout, before);
 }
@@ -146,7 +150,7 @@ function removeReplicas(
   while (partition.now.length > wanted) {
     layout.remove(index, worst(partition.now));
   }
-  while (isSpread) {
+  while (isSpread && leader >= 0) {
     const crowded = partition.now.filter((broker) => crowd(broker) > limit);
     if (crowded.length === 0) break;
     layout.remove(index, worst(crowded));

@@ -474,3 +474,67 @@ Deno.test("filling new brokers keeps the preferred leader of a partition that do
   });
   deepEqual(after(partitions, plan), [[1, 2], [4, 3], [2, 1]]);
 });
+
+Deno.test("a new broker leads its share of each topic, and no more replicas move for that", () => {
+  const topics = fc.array(
+    fc.record({
+      count: fc.integer({ min: 1, max: 50 }),
+      sizeBytes: fc.constantFrom(0, 100, 1e9),
+    }),
+    { minLength: 1, maxLength: 6 },
+  );
+  fc.assert(
+    fc.property(topics, (topics) => {
+      const partitions = topics.flatMap(({ count, sizeBytes }, topic) =>
+        Array.from({ length: count }, (_, index) => ({
+          ...partition(
+            index,
+            [0, 1, 2].map((place) => (topic + index + place) % 3 + 1),
+            sizeBytes,
+          ),
+          topic: `t${topic}`,
+        }))
+      );
+      // A broker that leads nothing counts as demoted.
+      fc.pre(new Set(partitions.map(({ leader }) => leader)).size === 3);
+      const holders = [1, 2, 3, 4];
+      const [plain, plan] = [false, true].map((evenTopics) =>
+        planReassignment(partitions, holders.map((id) => broker(id)), {
+          holders,
+          replicationFactor: null,
+          even: [4],
+          evenTopics,
+        })
+      );
+      equal(plan.copiedReplicas, plain.copiedReplicas);
+      for (
+        const [name, some] of Map.groupBy(partitions, ({ topic }) => topic)
+      ) {
+        const lists = after(some, {
+          ...plan,
+          moves: plan.moves.filter(({ topic }) => topic === name),
+        });
+        const led = holders.map((id) =>
+          lists.filter(([first]) => first === id).length
+        );
+        ok(Math.max(...led) - Math.min(...led) <= 1, `${name}: ${led}`);
+      }
+    }),
+    { numRuns: 200, seed: 1 },
+  );
+});
+
+Deno.test("balancing leaves a partition without a leader where it is", () => {
+  const partitions = [0, 1, 2, 3].map((index) => ({
+    ...partition(index, [1, 9]),
+    leader: -1,
+    isr: [9],
+  }));
+  for (const even of ["all", [2]] as const) {
+    const goal = { holders: [1, 2, 9], replicationFactor: null, even };
+    equal(
+      planReassignment(partitions, [broker(1), broker(2)], goal).copiedReplicas,
+      0,
+    );
+  }
+});

@@ -41,6 +41,8 @@ export interface MoveGoal {
   readonly even: "all" | readonly number[];
   /** True if `even: "all"` must not balance the preferred leaders as well. */
   readonly keepsLeaders?: boolean;
+  /** True if the brokers that are filled up also get their share of each topic, and of its leaders. */
+  readonly evenTopics?: boolean;
   /** True if additional replicas may move, until brokers hold about the same number of bytes. */
   readonly evenBytes?: boolean;
 }

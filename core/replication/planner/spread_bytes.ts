@@ -8,6 +8,7 @@
 
 import { BARRED } from "./chains.ts";
 import type { Layout } from "./layout.ts";
+import type { TopicShares } from "./topic_shares.ts";
 
 /** The allowed difference between two brokers, as a fraction of the average. */
 const TOLERANCE = { free: 0.02, paid: 0.1 };
@@ -23,14 +24,18 @@ const GOOD = 0.05;
 
 type Price = keyof typeof TOLERANCE;
 
-export function spreadBytes(layout: Layout, price: Price): void {
+export function spreadBytes(
+  layout: Layout,
+  price: Price,
+  topics?: TopicShares,
+): void {
   const open = layout.brokers.flatMap((_, broker) =>
     layout.isOpen[broker] ? [broker] : []
   );
   const { bytes } = layout;
   const sum = open.reduce((sum, broker) => sum + bytes[broker], 0);
   const tolerance = TOLERANCE[price] * sum / open.length;
-  const replicas = new SortedReplicas(layout, price);
+  const replicas = new SortedReplicas(layout, price, topics);
   /** Pairs that have nothing to exchange, until one of them has changed. */
   const hopeless = new Set<number>();
   for (let count = 0; count < EXCHANGES_MAX; count++) {
@@ -73,8 +78,10 @@ class SortedReplicas {
   readonly #had: number[][];
   readonly #comes: number[][];
   readonly #isPaid: boolean;
+  readonly #topics: TopicShares | undefined;
 
-  constructor(layout: Layout, price: Price) {
+  constructor(layout: Layout, price: Price, topics?: TopicShares) {
+    this.#topics = topics;
     this.#isPaid = price === "paid";
     this.#layout = layout;
     this.#had = layout.brokers.map(() => []);
@@ -146,6 +153,11 @@ class SortedReplicas {
     const there = this.#layout.cost(goes, heavy, light);
     const back = this.#layout.cost(comes, light, heavy);
     if (there === BARRED || back === BARRED) return false;
+    if (
+      this.#topics !== undefined &&
+      !(this.#topics.mayExchange(heavy, goes, comes) &&
+        this.#topics.mayExchange(light, comes, goes))
+    ) return false;
     // Swapping two of about the same size is not worth the data transfer.
     return there + back <= 0 ||
       this.#isPaid && this.#sizeOf(goes) >= WORTH * this.#sizeOf(comes);
