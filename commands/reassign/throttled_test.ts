@@ -180,13 +180,13 @@ Deno.test("cancel warns if the original replicas are below min.insync.replicas",
   withTopics(async (kq, world) => {
     await kq(
       0,
-      "topic create t --replica-assignment 1:3 --config min.insync.replicas=2",
+      "topic create t --replica-assignment 1:2:3 --config min.insync.replicas=3",
     );
     world.kill(3);
     await sleep(world.zk.host.clock, 30_000);
     await kq(
       0,
-      "reassign execute - --detach",
+      "reassign execute - --detach --force",
       planOf("t").replace("[2]", "[2,3]"),
     );
     await sleep(world.zk.host.clock, 5000);
@@ -194,7 +194,7 @@ Deno.test("cancel warns if the original replicas are below min.insync.replicas",
     for (const flag of [" --dry-run", ""]) {
       match(
         (await kq(0, `reassign cancel --all${flag}`)).stderr,
-        /t-0: with 1 of .* rejects acks=all/,
+        /t-0: with 2 of .* rejects acks=all/,
       );
     }
     await world.start(3);

@@ -101,12 +101,15 @@ function whyStuck(
   const { liveBrokers, leaders } = look;
   const state = leaders.get(partitionKey(move));
   if (state !== undefined && state.leader < 0) return "it has no leader";
-  const offline = targetOf(move).filter((id) => !liveBrokers.has(id));
+  // The replicas that stay can hold up a move only once the new ones are in sync.
+  const arriving = newReplicasOf(move).filter((id) => !state?.isr.includes(id));
+  const awaited = arriving.length > 0 ? newReplicasOf(move) : targetOf(move);
+  const offline = awaited.filter((id) => !liveBrokers.has(id));
   if (offline.length > 0) {
     return `broker${offline.length === 1 ? "" : "s"} ${offline.join(", ")} ` +
       `${offline.length === 1 ? "is" : "are"} offline`;
   }
-  const late = targetOf(move).filter((id) => !state?.isr.includes(id));
+  const late = awaited.filter((id) => !state?.isr.includes(id));
   for (const id of late) {
     const path = look.fullDisks?.get(`${id} ${partitionKey(move)}`);
     if (path !== undefined) {

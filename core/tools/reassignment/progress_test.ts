@@ -47,6 +47,10 @@ Deno.test("the reason why a partition is held up is reported", () => {
   const why = (copied: number, changes: Partial<MoveLook> = {}) =>
     progressOf(lookAt(2000, copied, changes), lookAt(1000, copied))[0].whyStuck;
   equal(why(10), "broker 3 is receiving no data");
+  equal(
+    why(10, { liveBrokers: new Set([2, 3]) }),
+    "broker 3 is receiving no data",
+  );
   equal(why(1000), "broker 3 is not in sync yet");
   equal(why(10, { liveBrokers: new Set([1, 2]) }), "broker 3 is offline");
   equal(

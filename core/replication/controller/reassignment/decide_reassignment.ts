@@ -2,7 +2,7 @@
 //
 //   begins     replicas = the targets, then those to remove; `adding`, `removing`
 //              ─► the added replicas replicate the leader's log, and join the ISR
-//   completes  all target replicas are in sync: they become the only replicas
+//   completes  the target replicas are in sync: they become the only replicas
 //
 // Each step bumps the leader epoch, so that every replica is notified.
 //
@@ -116,11 +116,9 @@ export function completeReassignment(
   if (!isReassigning(partition) || partition.leader === NO_LEADER) return null;
   const { isr, isrEpochs } = partition;
   const target = targetOf(partition);
-  if (target.length === 0 || !target.every((id) => isr.includes(id))) {
-    return null;
-  }
+  if (!isTargetReady(partition, liveBrokers)) return null;
   const leader = [partition.leader, ...electionOrder(target, maintenance)].find(
-    (id) => target.includes(id) && liveBrokers.has(id),
+    (id) => target.includes(id) && isr.includes(id) && liveBrokers.has(id),
   );
   if (leader === undefined) return null;
   const stays = (id: number) => target.includes(id);
@@ -135,6 +133,27 @@ export function completeReassignment(
       isrEpochs: isrEpochs?.filter((_, place) => stays(isr[place])),
     },
   };
+}
+
+/**
+ * As in Kafka's KRaft mode, a replica that only stays does not hold up a reassignment while its
+ * broker is offline. The move must then add an in-sync replica, and one for each that it removes.
+ */
+function isTargetReady(
+  partition: PartitionImage,
+  liveBrokers: ReadonlySet<number>,
+): boolean {
+  const { isr, addingReplicas } = partition;
+  const target = targetOf(partition);
+  const missing = target.filter((id) => !isr.includes(id));
+  if (missing.length === 0) return true;
+  const inSyncCount = (ids: readonly number[]): number =>
+    ids.filter((id) => isr.includes(id) && liveBrokers.has(id)).length;
+  return missing.every((id) =>
+    !liveBrokers.has(id) && !addingReplicas.includes(id)
+  ) &&
+    inSyncCount(target.filter((id) => addingReplicas.includes(id))) >=
+      Math.max(1, inSyncCount(partition.removingReplicas));
 }
 
 /** A replica that is removed deletes its log, so it leaves the ELR. */

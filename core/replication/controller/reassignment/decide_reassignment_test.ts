@@ -127,6 +127,26 @@ Deno.test("a reassignment completes when all target replicas are in sync", () =>
   equal(completeReassignment(ready, new Set([1])), null);
 });
 
+Deno.test("an offline replica that stays holds up only a reassignment that would shrink the ISR", () => {
+  const complete = (given: Partial<PartitionImage>, live = [1, 3, 4]) =>
+    completeReassignment(
+      partitionOf({
+        replicas: [2, 3, 4, 1],
+        addingReplicas: [4],
+        removingReplicas: [1],
+        isr: [1, 3, 4],
+        ...given,
+      }),
+      new Set(live),
+    )?.state.isr;
+  deepEqual(complete({}), [3, 4]);
+  equal(complete({}, [1, 2, 3, 4]), undefined);
+  equal(complete({ isr: [1, 3] }), undefined);
+  equal(complete({ addingReplicas: [2, 4] }), undefined);
+  equal(complete({ addingReplicas: [] }), undefined);
+  equal(complete({ removingReplicas: [1, 3] }), undefined);
+});
+
 function brokersOf(racks: readonly (string | null)[]): BrokerImage[] {
   return racks.map((rack, index) => ({
     id: index + 1,
