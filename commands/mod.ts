@@ -21,13 +21,23 @@ export const commands: CommandTable = [
   },
   {
     name: "broker drain",
-    summary: "Reassign all replicas off a broker, to decommission it",
+    summary: "Reassign all replicas off a broker or one of its disks",
     load: () => import("./broker/drain.ts"),
   },
   {
     name: "broker add",
     summary: "Reassign a share of the replicas to a new broker",
     load: () => import("./broker/add.ts"),
+  },
+  {
+    name: "broker remove",
+    summary: "Decommission a running or dead node",
+    load: () => import("./broker/remove.ts"),
+  },
+  {
+    name: "broker replace",
+    summary: "Replace a running or dead node with a new one",
+    load: () => import("./broker/replace.ts"),
   },
   {
     name: "broker demote",

@@ -32,11 +32,12 @@ import {
 } from "../../core/tools/reassignment/reassignment_undo.ts";
 import { existingBrokers } from "./_node_brokers.ts";
 import {
-  changeMaintenance,
-  type Maintenance,
+  changeMark,
   maintenanceLine,
-  maintenanceUndo,
-} from "../../core/tools/brokers/maintenance.ts";
+  type Mark,
+  type MarkChange,
+  markUndo,
+} from "../../core/tools/brokers/broker_marks.ts";
 import { joinUndos, undoOf } from "../../core/tools/change/undo.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -82,15 +83,16 @@ export function changeLeadership(
     await requireAlterCluster(admin);
     const isStart = maintenance === "start";
     if (isStart) requireMaintenance(placement.maintenance);
-    const change = {
-      isStart,
+    const change: MarkChange = {
+      mark: "maintenance",
+      isSet: isStart,
       ids: maintenance === "keep"
         ? []
         : ids.filter((id) =>
           placement.maintenance.ids.includes(id) !== isStart
         ),
     };
-    await changeMaintenance(admin, change, true);
+    await changeMark(admin, change, true);
     for (
       const [reason, alike] of Map.groupBy(
         stuck,
@@ -118,7 +120,7 @@ export function changeLeadership(
     const errors = await runChange(context, admin, flags, {
       undo: () =>
         joinUndos([
-          undoOf(subject, maintenanceUndo(change)),
+          undoOf(subject, markUndo(change)),
           byPartition(moves, orderUndo),
         ]),
       confirm: () => context.stopIfIncomplete(),
@@ -127,7 +129,7 @@ export function changeLeadership(
         const setMaintenance = () =>
           effects.track(
             change.ids.map(() => subject),
-            () => changeMaintenance(admin, change),
+            () => changeMark(admin, change),
           );
         if (!isStart) await setMaintenance();
         const errors = moves.length === 0
@@ -168,7 +170,7 @@ export function changeLeadership(
 }
 
 /** @throws {ExitError} Unless every broker would honor a maintenance as controller. */
-function requireMaintenance({ unsupported }: Maintenance): void {
+function requireMaintenance({ unsupported }: Mark): void {
   if (unsupported.length === 0) return;
   throw new ExitError(
     ExitCode.FAILED,

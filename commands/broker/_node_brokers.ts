@@ -2,7 +2,11 @@
 
 import { BROKER_ID_STEP } from "../../core/platform/config/broker/machine_brokers.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import type { Placement } from "../../core/tools/reassignment/placement.ts";
+import {
+  isOnline,
+  knownBrokers,
+  type Placement,
+} from "../../core/tools/reassignment/placement.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 
@@ -21,8 +25,7 @@ export function existingBrokers(
 ): number[] {
   const known = [
     ...placement.maintenance.ids,
-    ...placement.brokers.map(({ id }) => id),
-    ...placement.partitions.flatMap(({ replicas }) => replicas),
+    ...knownBrokers(placement),
   ];
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown === undefined) {
@@ -32,6 +35,35 @@ export function existingBrokers(
     ExitCode.NOT_FOUND,
     `broker ${unknown} is not running and has no replicas (see kq broker list)`,
   );
+}
+
+/** `withFurtherBrokers` for brokers that are to get replicas. @throws {ExitError} Unless they are online. */
+export function runningBrokers(
+  context: CommandContext,
+  placement: Placement,
+  named: readonly number[],
+): number[] {
+  const ids = withFurtherBrokers(
+    context,
+    placement,
+    named,
+    placement.brokers.map(({ id }) => id),
+  );
+  for (const id of ids) {
+    if (!isOnline(placement, id)) {
+      throw new ExitError(
+        ExitCode.NOT_FOUND,
+        `broker ${id} is not running: start it first with kq broker start, and wait until kq broker list shows it`,
+      );
+    }
+    if (placement.statuses.some((each) => each.id === id && each.isCordoned)) {
+      throw new ExitError(
+        ExitCode.FAILED,
+        `broker ${id} cannot take replicas: remove one of its log directories from cordoned.log.dirs first`,
+      );
+    }
+  }
+  return ids;
 }
 
 /**

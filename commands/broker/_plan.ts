@@ -47,6 +47,8 @@ export interface PlanFlags {
   readonly output: OutputFormat;
   /** This command without its flags, for messages. */
   readonly again: string;
+  /** True if the plan may replace reassignments in progress. */
+  readonly isAdditional?: boolean;
 }
 
 /** Prints a plan, and checks that the user may execute it. */
@@ -107,7 +109,7 @@ export async function runPlan(
       replicas,
       logDirs: replicas.map(() => null),
     })),
-    { isAdditional: false, isForced: false },
+    { isAdditional: flags.isAdditional ?? false, isForced: false },
   );
   return await runMoves(context, admin, wanted, {
     bytesPerSecond: flags.rate,

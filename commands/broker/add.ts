@@ -2,13 +2,11 @@
 
 import { command } from "../../core/tools/cli/command.ts";
 import { THROTTLE_PERMISSIONS } from "../../core/tools/cli/permissions.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
@@ -26,17 +24,28 @@ import {
 } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
-import { readPlacement } from "../../core/tools/reassignment/placement.ts";
+import {
+  arrivingAt,
+  knownBrokers,
+  readPlacement,
+  withNamedTargets,
+} from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
-import { newReplicasOf } from "../../core/replication/metadata/reassigning_replicas.ts";
-import { brokersArgument, withFurtherBrokers } from "./_node_brokers.ts";
+import { brokersArgument, runningBrokers } from "./_node_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";
+import {
+  changeMark,
+  clearingOf,
+  markUndo,
+} from "../../core/tools/brokers/broker_marks.ts";
+import { joinUndos, undoOf } from "../../core/tools/change/undo.ts";
+import { brokerList } from "../../core/replication/metadata/replica_logs.ts";
 
 export default command({
   details: `
     Reassigns replicas from the most loaded brokers to a new broker until it has an equal share; no
-    other replicas move. The broker must be running. A drained broker becomes eligible for new
-    topics again.`,
+    other replicas move. The leaders of each topic are spread evenly. The broker must be running.
+    A drained or removed broker becomes eligible for new topics again.`,
   args: [brokersArgument],
   flags: {
     ...moveFlags,
@@ -58,48 +67,47 @@ export default command({
     return await withAdmin(context, flags, async (admin) => {
       await incompleteIfHidden(context, admin, "topics");
       const placement = await readPlacement(admin);
-      const { brokers, partitions, moving } = placement;
-      const known = brokers.map(({ id }) => id);
-      const ids = withFurtherBrokers(context, placement, named, known);
-      const unknown = ids.find((id) => !known.includes(id));
-      if (unknown !== undefined) {
-        throw new ExitError(
-          ExitCode.NOT_FOUND,
-          `broker ${unknown} is not running: start it first with kq broker ` +
-            `start, broker.id=${unknown} and the same zookeeper.connect`,
-        );
-      }
+      const ids = runningBrokers(context, placement, named);
       const plan = withPlanErrors(() =>
         planReassignment(
-          partitions,
-          brokers.map((broker) => ({
-            ...broker,
-            isLive: broker.isLive || ids.includes(broker.id),
-          })),
+          placement.partitions,
+          withNamedTargets(placement, ids),
           {
-            holders: [
-              ...new Set([
-                ...known,
-                ...partitions.flatMap(({ replicas }) => replicas),
-              ]),
-            ],
+            holders: knownBrokers(placement),
             replicationFactor: null,
             even: ids,
+            evenTopics: true,
           },
         )
       );
-      const begun = moving.filter((move) =>
-        newReplicasOf(move).some((id) => ids.includes(id))
-      );
+      const begun = arrivingAt(placement, ids);
+      const rejoin = clearingOf(placement, "removed", ids);
+      const subject = `the removal of ${brokerList(rejoin.ids)}`;
       return await runChange(context, admin, flags, {
-        undo: () =>
-          planUndo(admin, { plan, begun }, { ids, isOpen: true }, flags),
+        undo: async () =>
+          joinUndos([
+            undoOf(subject, markUndo(rejoin)),
+            await planUndo(
+              admin,
+              { plan, begun },
+              { ids, isOpen: true },
+              flags,
+            ),
+          ]),
         confirm: () => context.stopIfIncomplete(),
         run: async (isDryRun, effects) => {
           if (isDryRun) {
             return await previewPlan(context, admin, plan, { ...flags, rate });
           }
           const isKq = await openBrokers(admin, ids, true, effects);
+          if (rejoin.ids.length > 0) {
+            await effects.track([subject], () => changeMark(admin, rejoin));
+            context.note(
+              `${
+                brokerList(rejoin.ids)
+              }: no longer removed; if the node was a voter, restart it or run kafka-metadata-quorum.sh add-controller`,
+            );
+          }
           if (plan.moves.length + begun.length === 0) {
             context.note(
               `broker ${ids.join(", ")}: already has its share of replicas`,

@@ -9,24 +9,12 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import type { PartitionReassignment } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import {
-  type MovePlan,
-  planReassignment,
-} from "../../core/replication/planner/plan_reassignment.ts";
+import type { MovePlan } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
-import { figureOf, mbeansOf } from "../../core/tools/brokers/broker_metrics.ts";
 import { quorumHealth } from "../../core/tools/health/quorum_health.ts";
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
-import {
-  clearEarlierThrottles,
-  dryRunFlag,
-  type PlanFlags,
-  planUndo,
-  previewPlan,
-  runPlan,
-} from "./_plan.ts";
+import { dryRunFlag, type PlanFlags, planUndo, previewPlan } from "./_plan.ts";
 import { targetOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import {
@@ -34,8 +22,9 @@ import {
   moveFlags,
 } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
-import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
+  isOnline,
+  knownBrokers,
   type Placement,
   readPlacement,
 } from "../../core/tools/reassignment/placement.ts";
@@ -45,21 +34,24 @@ import { BROKER_ID_STEP } from "../../core/platform/config/broker/machine_broker
 import { runChange } from "../../core/tools/change/change.ts";
 import { commandLine } from "../../core/platform/base/command_call.ts";
 import { drainDirectory } from "./_drain_directory.ts";
-import { type Effects, errorsOf } from "../../core/tools/change/effects.ts";
-import { replicasOf } from "../../core/tools/reassignment/move_effects.ts";
-import { lossWarning } from "../../core/tools/change/undo.ts";
-import { nameList } from "../../core/tools/cli/item_errors.ts";
-
-/** If the cluster cannot exclude the broker from placement, new topics may land on it during the drain. */
-const ROUNDS_MAX = 5;
+import type { Effects } from "../../core/tools/change/effects.ts";
+import { brokerList } from "../../core/replication/metadata/replica_logs.ts";
+import {
+  leavingOf,
+  moveReplicasOff,
+  noteCrowding,
+  planDrain,
+  requireEmpty,
+  trashDuties,
+} from "./_drain.ts";
 
 export default command({
   details: `
-    Empties a broker so that it can be decommissioned. Leadership moves to other brokers at once;
+    Empties a broker, which stays in the cluster. Leadership moves to other brokers at once;
     then its replicas are reassigned to the least loaded brokers, and no other replicas move. New
     topics avoid it until kq broker add. Also works on a dead broker. With --log-dir, empties one disk
     instead: it adds that directory to cordoned.log.dirs, and moves its replicas to the broker's
-    other log directories.`,
+    other log directories. To take a node out of the cluster for good, use kq broker remove.`,
   args: [{
     name: "ID",
     flag: "broker-id",
@@ -162,74 +154,19 @@ async function drain(
 ): Promise<number | void> {
   const isExcluded = await openBrokers(admin, ids, false, effects);
   if (isExcluded) noteOffline(context, placement, ids);
-  let round = 0;
-  for (; round < ROUNDS_MAX; round++) {
-    const begun = leavingOf(placement, ids);
-    if (plan.moves.length + begun.length === 0) break;
-    await handOver(admin, effects, placement, ids);
-    const exitCode = await runPlan(
-      context,
-      admin,
-      { plan, begun },
-      flags,
-      effects,
-    );
-    if (exitCode !== ExitCode.DONE) return exitCode;
-    if (flags.detach) return checkNoneStays(placement, ids);
-    placement = await readPlacement(admin);
-    plan = planDrain(placement, ids);
-    if (plan.moves.length > 0) {
-      context.note(
-        lossWarning(
-          `the replicas of ${
-            nameList(plan.moves.map(partitionKey))
-          }, which were added during the drain`,
-        ),
-      );
-    }
-  }
-  // Right after a move, kq's controller is removing the throttles itself.
-  if (round === 0 || !isExcluded) {
-    await clearEarlierThrottles(context, admin, ids);
-  }
+  const moved = await moveReplicasOff(context, admin, {
+    ids,
+    placement,
+    plan,
+    effects,
+    isKq: isExcluded,
+  }, flags);
+  if (moved.exitCode !== ExitCode.DONE) return moved.exitCode;
+  placement = moved.placement;
+  if (moved.isDetached) return checkNoneStays(placement, ids);
   checkNoneStays(placement, ids);
   const duties = await remainingDuties(admin, ids);
   return reportResult(context, placement, { ids, isExcluded, duties });
-}
-
-function isOnline({ brokers, unreported }: Placement, id: number): boolean {
-  return brokers.some((broker) => broker.id === id) && !unreported.includes(id);
-}
-
-function noteCrowding(
-  { note }: CommandContext,
-  { brokers }: Placement,
-  { moves }: MovePlan,
-): void {
-  const domains = new Map(brokers.map(({ id, place }) => [id, place]));
-  const countOf = (ids: readonly number[]) =>
-    new Set(ids.map((id) => domains.get(id) ?? id)).size;
-  // The domain of an offline broker is not known.
-  const crowded = moves.filter(({ from, to }) =>
-    from.every((id) => domains.has(id)) && countOf(to) < countOf(from)
-  );
-  if (crowded.length === 0) return;
-  note(
-    `${crowded.length} of ${moves.length} reassigned partitions will span fewer racks or machines than now, such as ${
-      partitionKey(crowded[0])
-    }`,
-  );
-}
-
-/** Partitions that are already being reassigned away from these brokers. */
-function leavingOf(
-  { moving }: Placement,
-  ids: readonly number[],
-): PartitionReassignment[] {
-  return moving.filter((move) =>
-    move.removingReplicas.some((id) => ids.includes(id)) &&
-    !targetOf(move).some((id) => ids.includes(id))
-  );
 }
 
 /** Only a running broker can be cordoned. */
@@ -241,7 +178,7 @@ function noteOffline(
   for (const id of ids) {
     if (isOnline(placement, id)) continue;
     note(
-      `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it; if it is gone from a KRaft-style cluster, run kq kafka-cluster.sh unregister --id ${id}`,
+      `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it; if it is gone for good, run kq broker remove ${id}`,
     );
   }
 }
@@ -260,14 +197,6 @@ function checkNoneStays({ moving }: Placement, ids: readonly number[]): void {
   }
 }
 
-/** The brokers that are registered or have replicas. */
-function knownBrokers({ brokers, partitions, moving }: Placement): number[] {
-  return [
-    ...brokers.map(({ id }) => id),
-    ...[...partitions, ...moving].flatMap(({ replicas }) => replicas),
-  ];
-}
-
 function checkKnown(known: readonly number[], ids: readonly number[]): void {
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown === undefined) return;
@@ -278,78 +207,12 @@ function checkKnown(known: readonly number[], ids: readonly number[]): void {
   );
 }
 
-function planDrain(
-  { brokers, partitions }: Placement,
-  ids: readonly number[],
-): MovePlan {
-  const offline = partitions.flatMap(({ replicas }) =>
-    replicas.filter((id) => !brokers.some((broker) => broker.id === id))
-  );
-  const holders = [...new Set([...brokers.map(({ id }) => id), ...offline])]
-    .filter((id) => !ids.includes(id));
-  return withPlanErrors(
-    () =>
-      planReassignment(partitions, brokers, {
-        holders,
-        replicationFactor: null,
-        even: [],
-      }),
-    "start another broker first, or lower the replication factor with kq " +
-      "topic alter TOPIC --replication-factor N",
-  );
-}
-
-/** Moves leadership to other in-sync replicas before any data moves. */
-async function handOver(
-  admin: Admin,
-  effects: Effects,
-  { partitions, maintenance }: Placement,
-  ids: readonly number[],
-): Promise<void> {
-  const led = partitions.flatMap((partition) => {
-    const { leader, replicas, isr, isFixed } = partition;
-    const next = replicas.find((id) =>
-      isr.includes(id) && !ids.includes(id) && !maintenance.ids.includes(id)
-    );
-    if (isFixed || !ids.includes(leader) || next === undefined) return [];
-    const rest = replicas.filter((id) => id !== next);
-    return [{
-      topic: partition.topic,
-      partition: partition.partition,
-      replicas: [
-        next,
-        ...rest.filter((id) => !ids.includes(id)),
-        ...rest.filter((id) => ids.includes(id)),
-      ],
-    }];
-  });
-  if (led.length === 0) return;
-  const results = await effects.track(
-    led.map(replicasOf),
-    () => admin.alterPartitionReassignments(led),
-    errorsOf,
-  );
-  const ordered = led.filter((_, index) => results[index].error === null);
-  if (ordered.length > 0) await admin.electLeaders("preferred", ordered);
-}
-
 /** Why brokers without replicas are still needed; one line each. */
 async function remainingDuties(
   admin: Admin,
   ids: readonly number[],
 ): Promise<string[]> {
-  const duties: string[] = [];
-  for (const id of ids.filter((id) => admin.cluster.metadata.nodes.has(id))) {
-    const count = figureOf(
-      (await mbeansOf(admin, id, ["kq:type=Trash"])).mbeans,
-      "LogCount",
-    );
-    if (!count) continue;
-    duties.push(
-      `broker ${id} has logs of deleted topics in its trash, which kq topic undelete may need: ` +
-        "undelete those topics and drain again, or let them expire (kq topic list --deleted)",
-    );
-  }
+  const duties = await trashDuties(admin, ids);
   const { voters, isQuorumDown } = await quorumHealth(admin);
   if (isQuorumDown) {
     duties.push(
@@ -367,28 +230,16 @@ async function remainingDuties(
 
 function reportResult(
   context: CommandContext,
-  { partitions, moving }: Placement,
+  placement: Placement,
   { ids, isExcluded, duties }: {
     readonly duties: readonly string[];
     readonly ids: readonly number[];
     readonly isExcluded: boolean;
   },
 ): number {
-  const left = [
-    ...partitions.filter(({ isFixed }) => !isFixed),
-    ...moving,
-  ].filter(({ replicas }) => replicas.some((id) => ids.includes(id)));
-  const names = `broker${ids.length === 1 ? "" : "s"} ${ids.join(", ")}`;
-  if (left.length > 0) {
-    context.fail(
-      `${partitionKey(left[0])} ` +
-        `${left.length === 1 ? "is" : `and ${left.length - 1} others are`} ` +
-        `still on ${names}: kq reassign status shows the progress`,
-    );
-    return ExitCode.FAILED;
-  }
+  requireEmpty(placement, ids);
   context.note(
-    `${names}: no replicas left` +
+    `${brokerList(ids)}: no replicas left` +
       (duties.length === 0 ? ", ready to be decommissioned" : "") +
       (isExcluded
         ? ""

@@ -19,16 +19,27 @@ import {
 import { activeControllerId } from "../../core/tools/health/quorum_health.ts";
 import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 import {
-  MAINTENANCE_MBEAN,
-  maintenanceOf,
-} from "../../core/tools/brokers/maintenance.ts";
+  markedBrokers,
+  MARKS_MBEAN,
+} from "../../core/tools/brokers/broker_marks.ts";
+import { readFencedIds } from "../../core/tools/reassignment/broker_status.ts";
 
 export default command({
   details: `
-    Includes offline brokers that have replicas. Only kq brokers report their load, version, disks
-    and certificates. Rates cover the last minute.`,
+    An offline broker is "away" if it has replicas, and "gone" if it is only registered. The state
+    also shows brokers that are drained, in maintenance or removed. Only kq brokers report their
+    load, version, disks and certificates. Rates cover the last minute.`,
   args: [],
-  flags: { ...listingFlags, ...outputFlags, ...connectionFlags },
+  flags: {
+    all: {
+      kind: "switch",
+      doc:
+        "Include brokers that are gone in every output format, not only in tables",
+    },
+    ...listingFlags,
+    ...outputFlags,
+    ...connectionFlags,
+  },
   permissions: {
     needs: "",
     note: "load and disks need Describe on the cluster",
@@ -36,15 +47,19 @@ export default command({
   examples: ["kq broker list", "kq broker list -o yaml"],
   run: async (context, { flags }) => {
     const nowMs = context.host.clock.wallMs();
+    const isTable = flags.output === "table" || flags.output === "wide";
     const rows = await withAdmin(
       context,
       flags,
       async (admin) => {
         await noteIfHidden(context, admin, "topics");
-        return await brokerRows(admin, nowMs);
+        // Scripts count these rows to learn how many brokers to wait for.
+        const fencedIds = isTable || flags.all
+          ? await readFencedIds(admin)
+          : [];
+        return await brokerRows(admin, nowMs, fencedIds);
       },
     );
-    const isTable = flags.output === "table" || flags.output === "wide";
     await printRows(context.out, flags.output, {
       columns: [
         { field: "id" },
@@ -71,9 +86,7 @@ export default command({
       ],
       nameField: "id",
       rows: rows.map((row) =>
-        isTable && row.isInMaintenance
-          ? { ...row, state: `${row.state},maintenance` }
-          : row
+        isTable ? { ...row, state: stateText(row) } : row
       ),
     });
     if (!isTable) return;
@@ -91,25 +104,44 @@ export default command({
   },
 });
 
-async function brokerRows(admin: Admin, nowMs: number): Promise<BrokerRow[]> {
+function stateText(row: BrokerRow): string {
+  return [
+    row.state,
+    row.isDrained && "drained",
+    row.isInMaintenance && "maintenance",
+    row.isRemoved && "removed",
+  ]
+    .filter(Boolean).join();
+}
+
+async function brokerRows(
+  admin: Admin,
+  nowMs: number,
+  fencedIds: readonly number[],
+): Promise<BrokerRow[]> {
   const { controllerId: reportedId, nodes } = await admin.describeCluster();
   const controllerId = await activeControllerId(admin, reportedId);
   const topics = await admin.listTopics({ includeInternal: true });
   const described = await admin.describeTopics(topics.map(({ name }) => name));
   const partitions = described.flatMap((topic) => topic.partitions);
   const replicas = partitions.flatMap((partition) => partition.replicas);
-  const ids = [...new Set([...nodes.map(({ id }) => id), ...replicas])].sort((
+  const ids = [
+    ...new Set([...nodes.map(({ id }) => id), ...replicas, ...fencedIds]),
+  ].sort((
     a,
     b,
   ) => a - b);
   const reports = await Promise.all(
     nodes.map(async ({ id }) => ({
       id,
-      ...await mbeansOf(admin, id, [...STATE_MBEANS, MAINTENANCE_MBEAN]),
+      ...await mbeansOf(admin, id, [...STATE_MBEANS, MARKS_MBEAN]),
     })),
   );
-  const maintenance = maintenanceOf(reports.flatMap(({ mbeans }) => mbeans)) ??
-    [];
+  const [drained, maintenance, removed] =
+    (["drained", "maintenance", "removed"] as const)
+      .map((mark) =>
+        markedBrokers(reports.flatMap(({ mbeans }) => mbeans), mark) ?? []
+      );
   return ids.map((id): BrokerRow => {
     const node = nodes.find((each) => each.id === id);
     const reported = reports.find((each) => each.id === id);
@@ -117,8 +149,14 @@ async function brokerRows(admin: Admin, nowMs: number): Promise<BrokerRow[]> {
       id,
       address: node ? joinHostPort(node.host, node.port) : null,
       rack: node?.rack ?? null,
-      state: !node ? "away" : id === controllerId ? "controller" : "up",
+      state: !node
+        ? (replicas.includes(id) ? "away" : "gone")
+        : id === controllerId
+        ? "controller"
+        : "up",
       isInMaintenance: maintenance.includes(id),
+      isDrained: drained.includes(id),
+      isRemoved: removed.includes(id),
       leaderCount: partitions.filter(({ leader }) => leader === id).length,
       replicaCount: replicas.filter((each) => each === id).length,
       ...brokerState(reported?.mbeans ?? [], nowMs),

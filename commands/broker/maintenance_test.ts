@@ -72,6 +72,19 @@ Deno.test("a new replica changes no preferred leader, and survives the undo of a
     );
   }));
 
+Deno.test("reassign status counts the moves of a disk drain", () =>
+  withThreeNodes(async ({ kq }) => {
+    await kq("topic create t");
+    for (let count = 0; count < 4; count++) {
+      await kq("produce t -z none", { stdin: `${"x".repeat(600_000)}\n` });
+    }
+    await kq("broker drain 2 --log-dir /data/a --throttle 10kB/s --detach");
+    match(
+      (await kq("reassign status")).stderr,
+      /broker 2 is moving 1 replica between its log directories/,
+    );
+  }));
+
 Deno.test("a drained log directory stays empty, and can be removed", () =>
   withThreeNodes(async ({ world, kq, settled }) => {
     const counts = (): number[] =>

@@ -1,7 +1,10 @@
 // Where new replicas go while a broker is offline or cordoned.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { withThreeNodes } from "../../core/testing/fixtures/three_nodes.ts";
+import {
+  withCombinedNodes,
+  withThreeNodes,
+} from "../../core/testing/fixtures/three_nodes.ts";
 
 Deno.test("an offline broker counts for placement, and gets its replicas when it returns", () =>
   withThreeNodes(async ({ world, kq, settled }) => {
@@ -94,3 +97,30 @@ Deno.test("cordoned log directories get no new replicas", () =>
     await kq("topic alter all --replication-factor 2");
     ok((await settled("all")).every(({ replicas }) => !replicas.includes(3)));
   }, (id) => ({ "cordoned.log.dirs": id === 3 ? "*" : "" })));
+
+Deno.test("an offline broker with replicas comes before one without, even in another rack", () =>
+  withCombinedNodes(4, async ({ world, kq, settled }) => {
+    await kq("topic create old");
+    await world.start([4]);
+    await world.stop(4);
+    await world.stop(2);
+    await settled("old");
+    await kq("topic create new");
+    deepEqual((await settled("new"))[0].replicas.toSorted(), [1, 2, 3]);
+  }, (id) => ({
+    "broker.rack": id === 4 ? "b" : "a",
+    "controller.quorum.voters": "",
+    "controller.quorum.bootstrap.servers": "n1:9093,n2:9093,n3:9093",
+  })));
+
+Deno.test("a restore counts only the space of brokers that get replicas", () =>
+  withThreeNodes(async ({ world, kq }) => {
+    await kq("topic create t");
+    await kq("produce t", { stdin: "a\n" });
+    await kq("backup create --to /b");
+    await kq("topic delete t --yes");
+    await world.stop(3);
+    await world.untilSettled();
+    await kq("backup restore --from /b --require-space");
+    equal((await kq("consume t --count")).stdout, "1\n");
+  }));

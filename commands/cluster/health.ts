@@ -22,7 +22,7 @@ import {
   NOT_CHECKED,
 } from "../../core/tools/health/health_checks.ts";
 import { describesCluster } from "../../core/tools/access/visibility.ts";
-import { maintenanceLine } from "../../core/tools/brokers/maintenance.ts";
+import { maintenanceLine } from "../../core/tools/brokers/broker_marks.ts";
 import { colored } from "../../core/tools/cli/formats/color.ts";
 import { fullBrokers } from "../../core/tools/brokers/connections.ts";
 

@@ -32,6 +32,7 @@ import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
   type Placement,
   readPlacement,
+  withNamedTargets,
 } from "../../core/tools/reassignment/placement.ts";
 import { formatReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
@@ -138,10 +139,9 @@ export default command({
       const plan = withPlanErrors(() =>
         planReassignment(
           chosen,
-          placement.brokers.map((each) => ({
+          withNamedTargets(placement, holders ?? []).map((each) => ({
             ...each,
             place: flags["disable-rack-aware"] ? `${each.id}` : each.place,
-            isLive: each.isLive || holders?.includes(each.id) === true,
           })),
           {
             // An offline broker may come back, and keeps its replicas until then.

@@ -25,6 +25,8 @@ import {
 import { formatClock } from "../../core/tools/reassignment/summary.ts";
 import { ReassignmentWatcher } from "../../core/tools/reassignment/watcher.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import type { Admin } from "../../core/client/admin.ts";
+import { bestEffort } from "../../core/tools/change/best_effort.ts";
 
 /** The interval between the two samples that determine the rate. */
 const SAMPLE_MS = 1000;
@@ -32,7 +34,7 @@ const SAMPLE_MS = 1000;
 export default command({
   details: `
     Shows the partitions being reassigned: how much of each has been replicated, at what rate, and
-    the reason if one is stalled. For moves between a broker's log directories, use kq reassign
+    the reason if one is stalled. Moves between a broker's log directories are only counted; for details, use kq reassign
     verify FILE or kq log dirs. For a replaced broker, use kq broker catch-up.`,
   args: [],
   flags: {
@@ -83,9 +85,32 @@ export default command({
       }
       if (!flags.watch) await print(context, flags, { look: earlier, earlier });
       for (const line of watcher.cancellations()) context.note(line);
-      context.note("no reassignments in progress");
+      const between = await directoryMoves(admin);
+      context.note(
+        `no reassignments in progress${
+          between.length > 0 ? " between brokers" : ""
+        }`,
+      );
+      for (const line of between) context.note(line);
     }),
 });
+
+/** One line for each broker that is moving replicas between its log directories. */
+async function directoryMoves(admin: Admin): Promise<string[]> {
+  const brokers = await bestEffort(admin, () => admin.describeLogDirs());
+  if (brokers instanceof Error) return [];
+  return brokers.flatMap(({ brokerId, directories }) => {
+    const { length } = directories.flatMap(({ replicas }) => replicas).filter((
+      { isFuture },
+    ) => isFuture);
+    return length === 0
+      ? []
+      : `broker ${brokerId} is moving ${length} replica${
+        length === 1 ? "" : "s"
+      } between its log directories: ` +
+        `kq log dirs --broker-list ${brokerId} shows the progress`;
+  });
+}
 
 /** Brokers list reassignments only to users who may describe the cluster. */
 function explainDenial(error: unknown): never {

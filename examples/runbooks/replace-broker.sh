@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Moves all replicas off broker OLD, which may be dead, and gives the running broker NEW its share.
+# Replaces node OLD, which may be dead, with the running node NEW, and waits until the cluster is healthy.
 # Stop OLD afterwards.
 set -euo pipefail
 [ $# -eq 2 ] || { [ $# -eq 4 ] && [ "$3" = --throttle ]; } || { echo "usage: $0 OLD NEW [--throttle RATE]" >&2; exit 2; }
@@ -9,7 +9,5 @@ shift 2
 
 offline=$(kq topic describe --unavailable -o name)
 [ -z "$offline" ] || { echo "partitions without a leader cannot be moved, in:" $offline >&2; exit 1; }
-kq broker add "$new" --dry-run >/dev/null # fails unless it is running
-kq broker drain "$old" "$@"
-kq broker add "$new" "$@"
+kq broker replace "$old" "$new" "$@"
 kq wait cluster --healthy --ensemble --for 10m

@@ -29,20 +29,28 @@ const BROKER = column<Of<unknown>>(
   (row) => <Named on="brokers" name={row.id} />,
 );
 
+/** What an operator has done to a broker. */
+export function marksOf(row: BrokerRow): string[] {
+  return [
+    ...row.isDrained ? ["drained"] : [],
+    ...row.isInMaintenance ? ["in maintenance"] : [],
+    ...row.isRemoved ? ["removed"] : [],
+  ];
+}
+
 const BROKER_COLUMNS: Column<BrokerRow>[] = [
   BROKER,
   column(
     "State",
     (row) => row.state,
-    ({ state, problems, isInMaintenance }) => (
+    (row) => (
       <Badge
-        tone={state === "away"
-          ? "bad"
-          : problems.length > 0 || isInMaintenance
+        tone={row.state === "away" ? "bad" : row.state === "gone" ||
+            row.problems.length + marksOf(row).length > 0
           ? "warn"
           : "good"}
       >
-        {isInMaintenance ? `${state}, in maintenance` : state}
+        {[row.state, ...marksOf(row)].join(", ")}
       </Badge>
     ),
   ),
@@ -95,7 +103,10 @@ const CERTIFICATE_COLUMNS: Column<Of<CertificateRow>>[] = [
 ];
 
 export function Brokers({ params: { name } }: { params: Params }) {
-  const brokers = useCall<BrokerRow>({ command: "broker list" });
+  const brokers = useCall<BrokerRow>({
+    command: "broker list",
+    flags: { all: true },
+  });
   const rows = brokers.rows.filter(({ id }) => !name || `${id}` === name);
   const each = <T,>(parts: (row: BrokerRow) => readonly T[]) =>
     rows.flatMap((row) => parts(row).map((part) => ({ ...part, id: row.id })));

@@ -22,6 +22,7 @@ import { link } from "../place.ts";
 import { noteTraffic } from "../traffic.ts";
 import { useCall } from "../use_call.ts";
 import { byLag, GROUP_COLUMNS, type GroupRow } from "./group_list.tsx";
+import { marksOf } from "./brokers.tsx";
 
 interface Health {
   readonly isPartial?: boolean;
@@ -47,7 +48,10 @@ const GROUPS_SHOWN = 5;
 
 export function Overview() {
   const health = useCall<Health>({ command: "cluster health" });
-  const brokers = useCall<BrokerRow>({ command: "broker list" });
+  const brokers = useCall<BrokerRow>({
+    command: "broker list",
+    flags: { all: true },
+  });
   // The most expensive call waits until the first response is shown.
   const groups = useCall<GroupRow>(
     health.exitCode === null
@@ -68,7 +72,11 @@ export function Overview() {
     <>
       <Heading title="Overview" />
       <Card title="Health" of={health}>
-        <Verdict health={health.rows[0]} others={others} />
+        <Verdict
+          health={health.rows[0]}
+          others={others}
+          notes={brokers.rows.flatMap(brokerNotes)}
+        />
       </Card>
       <Card title="Load" of={brokers} output="wide">
         <Load brokers={brokers.rows} />
@@ -93,6 +101,18 @@ function brokerProblems({ id, problems }: BrokerRow): Problem[] {
   }));
 }
 
+/** States that are listed, but do not change the verdict. */
+function brokerNotes(row: BrokerRow): Problem[] {
+  const states = [
+    ...row.state === "gone" ? ["registered but gone"] : [],
+    ...marksOf(row),
+  ];
+  return states.length === 0 ? [] : [{
+    text: `broker ${row.id} is ${states.join(", and ")}`,
+    href: link("brokers", { name: `${row.id}` }),
+  }];
+}
+
 function useGrowingLags(groups: readonly GroupRow[]): Problem[] {
   const seen = useRef(new Map<string, { lag: number; rises: number }>());
   return useMemo(() => {
@@ -115,7 +135,11 @@ function useGrowingLags(groups: readonly GroupRow[]): Problem[] {
 }
 
 function Verdict(
-  { health, others }: { health: Health; others: readonly Problem[] },
+  { health, others, notes }: {
+    health: Health;
+    others: readonly Problem[];
+    notes: readonly Problem[];
+  },
 ) {
   const problems = [
     ...health.problems.map((text) => ({
@@ -147,7 +171,7 @@ function Verdict(
       <strong>{verdict}</strong>
       <p>{size.join(" · ")}</p>
       <ul>
-        {problems.map(({ text, href }, index) => {
+        {[...problems, ...notes].map(({ text, href }, index) => {
           const [words, command] = visible(text).split(/ \((kq [a-z -]+)\)$/);
           return (
             <li key={index}>

@@ -85,6 +85,16 @@ export const COMMAND_CASES: Readonly<Record<string, PermissionCase>> = {
     ],
     shows: "@t",
   },
+  "broker remove": {
+    args: "2",
+    brokerCount: 2,
+    before: ["broker add 2", "topic create @t2 --replica-assignment 2"],
+  },
+  "broker replace": {
+    args: "2 1",
+    brokerCount: 2,
+    before: ["broker add 2", "topic create @t2 --replica-assignment 2"],
+  },
   "cluster claim-store": {
     args: "--yes",
     failsWith: /remote\.log\.storage\.url/,

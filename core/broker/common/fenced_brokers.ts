@@ -1,7 +1,8 @@
 // The brokers of a KRaft-style cluster that are registered but offline ("fenced").
 //
 // A broker's znode ends with its session, so each broker also keeps a persistent copy in
-// /kq/registrations. UnregisterBroker deletes it.
+// /kq/registrations. UnregisterBroker deletes it. That of a removed broker does not count: the
+// broker may still run, or be added again without a restart.
 
 import {
   createIfMissing,
@@ -16,6 +17,7 @@ import {
   type BrokerRegistration,
   parseBroker,
 } from "../../replication/metadata/znode_layout.ts";
+import { removedBrokers } from "../../replication/metadata/broker_marks.ts";
 
 const REGISTRATIONS = `${KQ_ROOT}/registrations`;
 
@@ -45,10 +47,11 @@ export async function keepRegistration(
 
 export async function readFencedBrokers(
   znodes: ZnodeClient,
-  { brokers }: ClusterImage,
+  image: ClusterImage,
 ): Promise<FencedBroker[]> {
+  const removed = removedBrokers(image);
   const ids = (await childrenOf(znodes, REGISTRATIONS)).map(Number)
-    .filter((id) => !brokers.has(id));
+    .filter((id) => !image.brokers.has(id) && !removed.has(id));
   const found = await Promise.all(ids.map(async (id) => {
     const path = registrationPath(id);
     const kept = await find(znodes, path);

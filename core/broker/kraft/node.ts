@@ -32,6 +32,9 @@ import { WaitLog } from "./wait_log.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { hasBrokerData, storedClusterId } from "./storage.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
+import { removedBrokers } from "../../replication/metadata/broker_marks.ts";
+import { readConfig } from "../../replication/metadata/config_writes.ts";
+import { DEFAULT_ENTITY } from "../../replication/metadata/znode_layout.ts";
 
 const ADD_RAFT_VOTER = exchange(addRaftVoterRequest, addRaftVoterResponse);
 const JOIN_TIMEOUT_MS = 10_000;
@@ -197,11 +200,26 @@ export class KraftNode {
       updateVoterAddress(controller, this.quorum).catch(controller.fail);
       return;
     }
-    const problem = config["controller.quorum.auto.join.enable"]
-      ? await this.#joinVoters(controller)
-      : "add it with kafka-metadata-quorum add-controller";
+    const problem = !config["controller.quorum.auto.join.enable"]
+      ? "add it with kafka-metadata-quorum add-controller"
+      : await this.#isRemoved(controller)
+      ? `this node was removed from the cluster. To rejoin, run kq broker add ${nodeId}, and restart the node`
+      : await this.#joinVoters(controller);
     if (problem === null) logger(`Controller ${nodeId} is now a voter`, INFO);
     else logger(`Controller ${nodeId} is not a voter: ${problem}`, WARN);
+  }
+
+  /** A node with an empty disk is a new one, even if it has the id of a removed node. */
+  async #isRemoved({ znodes }: KraftController): Promise<boolean> {
+    const { host, config, settings } = this.#context;
+    if (!hasBrokerData(host.disk, config)) return false;
+    const defaults = await readConfig(znodes, {
+      kind: "brokers",
+      name: DEFAULT_ENTITY,
+    });
+    return removedBrokers({ brokerDefaultConfig: defaults.config }).has(
+      settings.nodeId,
+    );
   }
 
   /** @returns Why that failed; `null` if it did not. */

@@ -44,6 +44,7 @@ import {
   cordonProblem,
 } from "../../platform/config/broker/cordoned_directories.ts";
 import { readFencedBrokers } from "../common/fenced_brokers.ts";
+import { checkEarlierRemoval } from "./removed_broker.ts";
 
 /**
  * A broker that was killed is registered until its session expires; a server counts
@@ -170,6 +171,13 @@ export async function joinCluster(
       // Nothing expires by time before it is known which logs this broker leads.
       for (const log of logDirs.logs()) log.leaderClock = () => null;
       const latestEpoch = await readLatestEpoch(znodes, cluster.brokerId);
+      await checkEarlierRemoval({
+        ...recovery,
+        cluster,
+        hasNewDisk: joined.copy === null,
+        wasRegistered: latestEpoch >= 0 &&
+          instance.options.quorum?.kind === "controllers",
+      });
       const { losses } = instance.metrics.replication;
       verdicts = new ReplicaVerdicts({
         host,

@@ -10,6 +10,10 @@ import type { Broker } from "../api/broker.ts";
 import { wantedReplicas } from "../common/internal_topic.ts";
 import { growingTopics } from "../../replication/controller/reassignment/growing_topics.ts";
 import { brokersInMaintenance } from "../../replication/metadata/maintenance.ts";
+import {
+  isDrained,
+  removedBrokers,
+} from "../../replication/metadata/broker_marks.ts";
 
 export function availabilityRows(broker: Broker): MbeanRow[] {
   return [
@@ -19,6 +23,14 @@ export function availabilityRows(broker: Broker): MbeanRow[] {
         StalledFollowers: () => stalledFollowers(broker).join(", "),
         MaintenanceBrokers: () =>
           [...brokersInMaintenance(broker.cluster.image)].join(", "),
+        DrainedBrokers: () => {
+          const { image } = broker.cluster;
+          return [...image.brokerConfigs.keys()].filter((id) =>
+            isDrained(image, id)
+          ).join(", ");
+        },
+        RemovedBrokers: () =>
+          [...removedBrokers(broker.cluster.image)].join(", "),
         GrowingTopics: () => {
           const { image } = broker.cluster;
           return growingTopics(

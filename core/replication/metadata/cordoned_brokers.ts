@@ -1,10 +1,5 @@
-// Chooses the brokers that get new replicas.
-//
-//   broker                            gets new replicas
-//   all log directories cordoned      never
-//   being drained                     if it is live, and there are too few others
-//   offline                           if there are too few live ones
-//   with a full disk                  if there are too few others, or for its failure domain
+// Chooses the brokers that get new replicas, from the cluster image. A broker with a full disk
+// is chosen only if there are too few others, or for its failure domain.
 
 import {
   CORDONED_KEY,
@@ -12,18 +7,22 @@ import {
 } from "../../platform/config/broker/cordoned_directories.ts";
 import type { ClusterImage, RegisteredBroker } from "./cluster_image.ts";
 import { placesOf, spreadOf } from "./failure_domains.ts";
+import {
+  type BrokerStatus,
+  placementCandidates,
+} from "./broker_eligibility.ts";
+import { isDrained, removedBrokers } from "./broker_marks.ts";
 
-type Brokers = Pick<ClusterImage, "brokers" | "brokerConfigs">;
+type Brokers = Pick<
+  ClusterImage,
+  "brokers" | "brokerConfigs" | "brokerDefaultConfig" | "topics"
+>;
 
 /** What placement depends on besides the image. */
 export interface PlacementFacts {
   readonly isDiskFull?: (brokerId: number) => boolean;
   /** The registered brokers that are not in the image. */
   readonly offline?: readonly RegisteredBroker[];
-}
-
-function isDrained({ brokerConfigs }: Brokers, brokerId: number): boolean {
-  return brokerConfigs.get(brokerId)?.get("new.replicas.enable") === "false";
 }
 
 /** Whether `cordoned.log.dirs` covers all log directories of a broker. */
@@ -39,10 +38,29 @@ export function isFullyCordoned(
   return directories.paths.every((path) => isCordonedDirectory(entries, path));
 }
 
-/** Whether a live broker is being drained, or has only cordoned log directories. */
-export function isCordoned(image: Brokers, brokerId: number): boolean {
-  return isDrained(image, brokerId) ||
-    isFullyCordoned(image, image.brokers.get(brokerId)!);
+export function hasReplicas({ topics }: Brokers, brokerId: number): boolean {
+  for (const { partitions } of topics.values()) {
+    if (partitions.some(({ replicas }) => replicas.includes(brokerId))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+export function statusOf(
+  image: Brokers,
+  broker: RegisteredBroker,
+): BrokerStatus {
+  const { id } = broker;
+  const isOnline = image.brokers.has(id);
+  return {
+    id,
+    isOnline,
+    isRemoved: removedBrokers(image).has(id),
+    isDrained: isDrained(image, id),
+    isCordoned: isFullyCordoned(image, broker),
+    isGone: !isOnline && !hasReplicas(image, id),
+  };
 }
 
 /** The brokers to choose replicas from. They can be fewer than the replication factor. */
@@ -51,20 +69,14 @@ export function openBrokers(
   replicationFactor: number,
   { isDiskFull = () => false, offline = [] }: PlacementFacts = {},
 ): RegisteredBroker[] {
-  const isLive = ({ id }: RegisteredBroker): boolean => image.brokers.has(id);
-  // An offline replica in place of a live one could leave a new partition below min.insync.replicas.
-  const hasEnoughLive =
-    [...image.brokers.keys()].filter((id) => !isCordoned(image, id)).length >=
-      replicationFactor;
-  const all = [
-    ...image.brokers.values(),
-    ...offline.filter(({ id }) => !hasEnoughLive && !isDrained(image, id)),
-  ]
-    .filter((broker) => !isFullyCordoned(image, broker));
-  if (!all.some(isLive)) return [];
-  const open = all.filter(({ id }) => !isDrained(image, id));
-  const usableCount = open.some(isLive) ? open.length : 0;
-  const candidates = usableCount < replicationFactor ? all : open;
+  const ranked = placementCandidates(
+    [...image.brokers.values(), ...offline].map((broker) => ({
+      ...statusOf(image, broker),
+      broker,
+    })),
+    replicationFactor,
+  );
+  const candidates = ranked.map(({ broker }) => broker);
   const { of, nodeOf } = placesOf(candidates);
   const placeOf = ({ id }: RegisteredBroker) => ({
     id,
@@ -77,9 +89,10 @@ export function openBrokers(
   // These replicas cannot be in the ISR, so a partition gets as few as possible.
   let chosen = candidates;
   for (
-    const avoided of [
-      ...candidates.filter((broker) => !isLive(broker)),
-      ...candidates.filter(({ id }) => isDiskFull(id)),
+    const { broker: avoided } of [
+      ...ranked.filter(({ isGone }) => isGone),
+      ...ranked.filter(({ isOnline, isGone }) => !isOnline && !isGone),
+      ...ranked.filter(({ id }) => isDiskFull(id)),
     ]
   ) {
     const others = chosen.filter((broker) => broker !== avoided);

@@ -16,7 +16,7 @@ const image = {
 Deno.test("new replicas avoid a cordoned broker", () => {
   const ids = (factor: number) =>
     openBrokers(image, factor).map(({ id }) => id);
-  deepEqual([1, 2, 3].map(ids), [[1, 3], [1, 3], [1, 2, 3]]);
+  deepEqual([1, 2, 3].map(ids), [[1, 3], [1, 3], [1, 3, 2]]);
   const assigned = assignNewTopic(
     { name: "t", partitionCount: 6, replicationFactor: 1 },
     image,

@@ -3,18 +3,14 @@
 // Their ids are one cluster-wide setting, which can also change while they are offline.
 
 import type { ClusterImage } from "./cluster_image.ts";
+import { parseIdList } from "./broker_marks.ts";
 
 export const MAINTENANCE_KEY = "maintenance.brokers";
-
-/** The broker ids in a value of `maintenance.brokers`. */
-export function parseMaintenance(text: string | null | undefined): Set<number> {
-  return new Set(text?.match(/\d+/g)?.map(Number));
-}
 
 export function brokersInMaintenance(
   { brokerDefaultConfig }: Pick<ClusterImage, "brokerDefaultConfig">,
 ): Set<number> {
-  return parseMaintenance(brokerDefaultConfig.get(MAINTENANCE_KEY));
+  return parseIdList(brokerDefaultConfig.get(MAINTENANCE_KEY));
 }
 
 /** Replicas in the order in which they are elected: those in maintenance come last. */

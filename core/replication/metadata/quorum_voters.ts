@@ -34,6 +34,10 @@ export function majorityOf(voterCount: number): number {
 
 /** What an operator can do about voters that are offline. */
 export function offlineVoterAdvice(ids: readonly number[]): string {
-  return "start the node, on an empty disk if its data is lost; or replace it with another controller, " +
-    `starting with kq kraft remove-voter ${ids[0]} --dry-run`;
+  return "start the node, on an empty disk if its data is lost; " +
+    `or start a new node and run kq broker replace ${
+      ids[0]
+    } NEW; to remove only the voter, begin with kq kraft remove-voter ${
+      ids[0]
+    } --dry-run`;
 }

@@ -21,6 +21,7 @@ import { restoreCheck } from "./restore_check.ts";
 import { producerCheck } from "./producer_check.ts";
 import { throttleCheck } from "./throttle_check.ts";
 import { clientCheck } from "./client_check.ts";
+import { idleBrokersCheck } from "./broker_check.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
@@ -43,4 +44,5 @@ export const CHECKS: readonly Check[] = [
   ...configChecks,
   ...coordinatorChecks,
   voterCheck,
+  idleBrokersCheck,
 ];

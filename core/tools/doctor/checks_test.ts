@@ -38,6 +38,7 @@ import { ExaminedCluster } from "./examined_cluster.ts";
 import { voterCheck } from "./voter_check.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 import { readAcls } from "../access/acls.ts";
+import { withThreeNodes } from "../../testing/fixtures/three_nodes.ts";
 
 type Found = (
   ...rest: [words?: string[], host?: typeof real]
@@ -600,6 +601,21 @@ const BREAKAGES: Record<string, Breakage> = {
         /voter 1 has set aside its metadata in .*diverged-1/,
       );
       admin.close();
+    }),
+  "idle-brokers": () =>
+    withThreeNodes(async ({ world, kq }) => {
+      const found = async (exitCode: number) =>
+        (await kq("doctor --only idle-brokers", { exitCode })).stdout;
+      await found(0);
+      await kq("broker drain 3");
+      match(await found(1), /broker 3 is drained/);
+      await world.stop(3);
+      await world.untilSettled();
+      await kq(/kq (broker remove 3)/.exec(await found(1))![1]);
+      await found(0);
+      await world.start([3]);
+      await kq(/kq (broker add 3)/.exec(await found(1))![1]);
+      await found(0);
     }),
 };
 

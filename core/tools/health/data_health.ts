@@ -3,7 +3,7 @@
 import type { Admin } from "../../client/admin.ts";
 import { isNetworkFailure } from "../../client/client_error.ts";
 import { called, figureOf, mbeansOf } from "../brokers/broker_metrics.ts";
-import { maintenanceOf } from "../brokers/maintenance.ts";
+import { markedBrokers } from "../brokers/broker_marks.ts";
 
 export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kafka.server:type=SessionExpireListener,name=SessionState",
@@ -184,6 +184,7 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
     badReplicas,
     growingTopics,
     maintenanceBrokers:
-      maintenanceOf(brokers.flatMap(({ mbeans }) => mbeans)) ?? [],
+      markedBrokers(brokers.flatMap(({ mbeans }) => mbeans), "maintenance") ??
+        [],
   };
 }

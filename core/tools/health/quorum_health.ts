@@ -9,6 +9,7 @@ import {
 import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   describeQuorumRequest,
+  type DescribeQuorumResponse,
   describeQuorumResponse,
 } from "../../platform/wire/kafka/messages/describe_quorum.ts";
 import {
@@ -78,11 +79,15 @@ export async function quorumHealth(
   return { voters, isQuorumDown: false, problems: [problem] };
 }
 
-/** The voters by id, as the quorum's leader reports them. */
-export async function readVoters(
+/** The quorum's state and its nodes, as its leader reports them. */
+export async function describeQuorum(
   { cluster }: Admin,
   brokerId?: number,
-): Promise<Voter[]> {
+): Promise<{
+  readonly state:
+    DescribeQuorumResponse["topics"][number]["partitions"][number];
+  readonly nodes: DescribeQuorumResponse["nodes"];
+}> {
   const options = { deadlineMs: cluster.deadline(TIMEOUT_MS) };
   const { errorCode, errorMessage, topics, nodes } =
     await (brokerId === undefined
@@ -92,6 +97,15 @@ export async function readVoters(
   const error = errorOfCode(errorCode, errorMessage) ??
     errorOfCode(state.errorCode, state.errorMessage);
   if (error !== null) throw error;
+  return { state, nodes };
+}
+
+/** The voters by id. */
+export async function readVoters(
+  admin: Admin,
+  brokerId?: number,
+): Promise<Voter[]> {
+  const { state, nodes } = await describeQuorum(admin, brokerId);
   const online = onlineVoters(state.currentVoters);
   return state.currentVoters.map(({ replicaId: id }) => ({
     id,

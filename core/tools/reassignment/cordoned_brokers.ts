@@ -4,7 +4,6 @@
 
 import type { Admin } from "../../client/admin.ts";
 import {
-  type BrokerLogDirs,
   type ConfigChange,
   type ConfigResource,
   ConfigResourceType,
@@ -12,13 +11,12 @@ import {
 } from "../../client/admin/types.ts";
 import { apiRows } from "../../platform/wire/kafka/api_keys.ts";
 import { type Effects, errorsOf } from "../change/effects.ts";
-
-const KEY = "new.replicas.enable";
+import { NEW_REPLICAS_KEY } from "../../replication/metadata/broker_marks.ts";
 
 export function cordonChange(isOpen: boolean): ConfigChange {
   return isOpen
-    ? { name: KEY, operation: "delete", value: null }
-    : { name: KEY, operation: "set", value: "false" };
+    ? { name: NEW_REPLICAS_KEY, operation: "delete", value: null }
+    : { name: NEW_REPLICAS_KEY, operation: "set", value: "false" };
 }
 
 /** Those of these online brokers that have the setting. */
@@ -28,10 +26,12 @@ export async function cordonableBrokers(
 ): Promise<ConfigResource[]> {
   const described = await admin.describeConfigs(
     ids.map((id) => ({ type: ConfigResourceType.broker, name: `${id}` })),
-    { keys: [KEY] },
+    { keys: [NEW_REPLICAS_KEY] },
   );
   return described.filter(({ entries }) =>
-    entries.some(({ name, value }) => name === KEY && value !== null)
+    entries.some(({ name, value }) =>
+      name === NEW_REPLICAS_KEY && value !== null
+    )
   ).map(({ resource }) => resource);
 }
 
@@ -42,11 +42,13 @@ export async function closedBrokers(
 ): Promise<Set<number>> {
   const described = await admin.describeConfigs(
     ids.map((id) => ({ type: ConfigResourceType.broker, name: `${id}` })),
-    { keys: [KEY] },
+    { keys: [NEW_REPLICAS_KEY] },
   );
   return new Set(
     described.filter(({ entries }) =>
-      entries.some(({ name, value }) => name === KEY && value === "false")
+      entries.some(({ name, value }) =>
+        name === NEW_REPLICAS_KEY && value === "false"
+      )
     ).map(({ resource }) => Number(resource.name)),
   );
 }
@@ -97,13 +99,7 @@ export function acceptsReplicas(
   return error === null && !isCordoned;
 }
 
-/** Whether `cordoned.log.dirs` covers all log directories of a broker. */
-export function hasOnlyCordoned({ directories }: BrokerLogDirs): boolean {
-  return directories.length > 0 &&
-    directories.every(({ isCordoned }) => isCordoned);
-}
-
 /** The subject of opening or cordoning a broker. */
 export function cordonOf(id: number | string): string {
-  return `${KEY} of broker ${id}`;
+  return `${NEW_REPLICAS_KEY} of broker ${id}`;
 }

@@ -7,31 +7,36 @@ import type {
   LogDirDescription,
   PartitionReassignment,
 } from "../../client/admin/types.ts";
-import { isNetworkFailure } from "../../client/client_error.ts";
 import { type ClusterNode, partitionKey } from "../../client/metadata.ts";
 import type {
   PlacedPartition,
   PlannedBroker,
 } from "../../replication/planner/plan_types.ts";
 import { placesOf } from "../../replication/metadata/failure_domains.ts";
-import { targetOf } from "../../replication/metadata/reassigning_replicas.ts";
 import {
-  acceptsReplicas,
-  closedBrokers,
-  hasOnlyCordoned,
-} from "./cordoned_brokers.ts";
-import { type Maintenance, readMaintenance } from "../brokers/maintenance.ts";
+  newReplicasOf,
+  targetOf,
+} from "../../replication/metadata/reassigning_replicas.ts";
+import { acceptsReplicas } from "./cordoned_brokers.ts";
+import {
+  type BrokerStatus,
+  canTakeReplicas,
+} from "../../replication/metadata/broker_eligibility.ts";
+import type { Mark } from "../brokers/broker_marks.ts";
+import { readStatuses } from "./broker_status.ts";
 
 /** The fraction of a disk that reassignments leave free, for data written in the meantime. */
 const FREE_PART = 0.05;
 
 export interface Placement {
-  /** A cordoned or unreachable broker does not count as live: it gets no replicas. */
+  /** Only a broker that can take replicas counts as live. */
   readonly brokers: readonly PlannedBroker[];
   /** Partitions that are being reassigned count as being at their target, and stay there. */
   readonly partitions: readonly PlacedPartition[];
   readonly moving: readonly PartitionReassignment[];
-  readonly maintenance: Maintenance;
+  readonly statuses: readonly BrokerStatus[];
+  readonly maintenance: Mark;
+  readonly removed: Mark;
   /** Brokers whose log directories could not be described. */
   readonly unreported: readonly number[];
 }
@@ -46,31 +51,22 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
     admin.describeTopics(topics.map(({ name }) => name)),
   ]);
   const sizes = sizesOf(logDirs);
-  // A dead broker stays registered until its session expires.
-  const unreachable = logDirs.filter(({ error }) =>
-    error !== null && isNetworkFailure(error)
-  )
-    .map(({ brokerId }) => brokerId);
-  const reachable = nodes.map(({ id }) => id).filter((id) =>
-    !unreachable.includes(id)
-  );
-  const [closed, maintenance] = await Promise.all([
-    closedBrokers(admin, reachable),
-    readMaintenance(admin, reachable),
-  ]);
-  for (const broker of logDirs.filter(hasOnlyCordoned)) {
-    closed.add(broker.brokerId);
-  }
+  const { statuses, marks } = await readStatuses(admin, logDirs);
+  const { maintenance, removed } = marks;
   const targets = new Map(
     moving.map((move) => [partitionKey(move), targetOf(move)]),
   );
   return {
     brokers: brokersOf(nodes, logDirs).map((broker) => ({
       ...broker,
-      isLive: !closed.has(broker.id) && !unreachable.includes(broker.id),
+      isLive: statuses.some((each) =>
+        each.id === broker.id && canTakeReplicas(each)
+      ),
       isInMaintenance: maintenance.ids.includes(broker.id),
     })),
+    statuses,
     maintenance,
+    removed,
     partitions: described.flatMap(({ partitions }) => partitions)
       .map(({ topic, partition, replicas, isr, leader }) => {
         const key = partitionKey({ topic, partition });
@@ -89,6 +85,63 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
     unreported: logDirs.filter(({ error }) => error !== null)
       .map(({ brokerId }) => brokerId),
   };
+}
+
+/** The brokers for a plan in which the user has named some as targets. */
+export function withNamedTargets(
+  { brokers, statuses }: Placement,
+  named: readonly number[],
+): PlannedBroker[] {
+  return brokers.map((broker) => ({
+    ...broker,
+    isLive: statuses.some((each) =>
+      each.id === broker.id && canTakeReplicas(each, named.includes(each.id))
+    ),
+  }));
+}
+
+export function isOnline(
+  { statuses }: Pick<Placement, "statuses">,
+  id: number,
+): boolean {
+  return statuses.some((each) => each.id === id && each.isOnline);
+}
+
+/** The brokers that are in the metadata or have replicas. */
+export function knownBrokers(
+  { brokers, partitions, moving }: Placement,
+): number[] {
+  return [
+    ...new Set([
+      ...brokers.map(({ id }) => id),
+      ...[...partitions, ...moving].flatMap(({ replicas }) => replicas),
+    ]),
+  ];
+}
+
+/** The partitions with a replica on these brokers, also one that a reassignment is removing. */
+export function partitionsOn(
+  { partitions, moving }: Placement,
+  ids: readonly number[],
+): PlacedPartition[] {
+  const current = new Map(
+    moving.map((move) => [partitionKey(move), move.replicas]),
+  );
+  return partitions.filter((each) =>
+    (current.get(partitionKey(each)) ?? each.replicas).some((id) =>
+      ids.includes(id)
+    )
+  );
+}
+
+/** The reassignments in progress that add a replica to these brokers. */
+export function arrivingAt(
+  { moving }: Placement,
+  ids: readonly number[],
+): PartitionReassignment[] {
+  return moving.filter((move) =>
+    newReplicasOf(move).some((id) => ids.includes(id))
+  );
 }
 
 /** A partition's size is that of its largest replica. */

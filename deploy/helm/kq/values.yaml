@@ -10,7 +10,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The number of brokers. Drain the last brokers (kq broker drain) before you lower it.
+# The number of brokers. Remove the last brokers (kq broker remove) before you lower it.
 replicas: 3
 # How many of the first pods are also controllers. An upgrade cannot change it.
 controllers: 3

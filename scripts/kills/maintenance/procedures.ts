@@ -39,9 +39,8 @@ const ON_NODES: Procedures = {
     await site.kq("wait cluster --brokers 4 --healthy");
     await site.kq("broker add 4");
   },
-  "drain a node": async (site) => {
-    await site.kq("broker drain 4");
-    if (site.layout === "combined") await site.kq("kraft remove-voter 4");
+  "remove a node": async (site) => {
+    await site.kq("broker remove 4");
     await site.stop(4);
     await site.kq("wait cluster --healthy --for 1m");
   },

@@ -31,7 +31,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
 >([
   ["cluster health", {}],
   ["cluster info", {}],
-  ["broker list", {}],
+  ["broker list", { switches: ["all"] }],
   ["topic list", {
     switches: ["usage", "internal", "deleted"],
     values: ["sort"],

@@ -12,10 +12,13 @@ export type Traffic = {
 /** A row of `kq broker list`. */
 export type BrokerRow = Traffic & {
   readonly id: number;
-  /** `null` for an offline broker that has replicas. */
+  /** `null` for an offline broker. */
   readonly address: string | null;
   readonly rack: string | null;
-  readonly state: "controller" | "up" | "away";
+  /** An offline broker is `away` if it has replicas, and `gone` if it is only registered. */
+  readonly state: "controller" | "up" | "away" | "gone";
+  readonly isDrained: boolean;
+  readonly isRemoved: boolean;
   readonly isInMaintenance: boolean;
   readonly leaderCount: number;
   readonly replicaCount: number;

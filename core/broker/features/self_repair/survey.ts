@@ -18,7 +18,7 @@ import {
   targetOf,
 } from "../../../replication/metadata/reassigning_replicas.ts";
 import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
-import { isCordoned } from "../../../replication/metadata/cordoned_brokers.ts";
+import { statusOf } from "../../../replication/metadata/cordoned_brokers.ts";
 import { placesOf } from "../../../replication/metadata/failure_domains.ts";
 import {
   majorityOf,
@@ -29,6 +29,7 @@ import type { PeerBrokers } from "../../../replication/replicas/peer_brokers.ts"
 import type { BrokerView } from "../../api/broker.ts";
 import type { LiveBroker, RepairInput } from "./decide_repair.ts";
 import { brokersInMaintenance } from "../../../replication/metadata/maintenance.ts";
+import { canTakeReplicas } from "../../../replication/metadata/broker_eligibility.ts";
 
 const DESCRIBE_LOG_DIRS = exchange(
   describeLogDirsRequest,
@@ -72,7 +73,8 @@ export async function surveyBrokers(
         id,
         domain: places.of.get(id)!,
         node: places.nodeOf.get(id),
-        isCordoned: totalBytes === 0 || isCordoned(image, id),
+        isCordoned: totalBytes === 0 ||
+          !canTakeReplicas(statusOf(image, image.brokers.get(id)!)),
         isInMaintenance: brokersInMaintenance(image).has(id),
         totalBytes,
         freeBytes,

@@ -41,6 +41,14 @@ export const brokerRowsRepair = {
     doc:
       "The ids of the brokers in maintenance, which lead only partitions that have no other in-sync replica. `kq broker demote --maintenance` adds an id, and `kq broker promote` removes it. Takes effect only as a dynamic setting of all brokers. Specific to kq.",
   },
+  "removed.brokers": {
+    type: "list",
+    default: [],
+    importance: "medium",
+    dynamic: "cluster-wide",
+    doc:
+      "The ids of removed brokers. They get no new replicas, do not join the metadata quorum by themselves, and are not registered while they are offline. `kq broker remove` adds an id; `kq broker add`, or a new node with that id, removes it. Takes effect only as a dynamic setting of all brokers. Specific to kq.",
+  },
   "replica.check.bytes.per.second": {
     type: "long",
     default: 4 * MIB,

@@ -43,6 +43,12 @@ const BOUND: readonly string[] = [
   "sasl.mechanism.inter.broker.protocol",
 ];
 
+/** Settings that list broker ids, with the command that adds an id. */
+const BROKER_LISTS: ReadonlyMap<string, string> = new Map([
+  ["maintenance.brokers", "kq broker demote ID --maintenance"],
+  ["removed.brokers", "kq broker remove ID"],
+]);
+
 /** A change of the dynamic settings of one scope. */
 interface DynamicChange {
   readonly scope: DynamicScope;
@@ -119,11 +125,13 @@ export function checkDynamicKey(
     );
   }
   if (
-    key === "maintenance.brokers" &&
+    BROKER_LISTS.has(key) &&
     (scope === "per-broker" || !/^\s*(\d+\s*(,\s*|$))*$/.test(text))
   ) {
     throw new ConfigError(
-      `${key}: expected broker ids, set for all brokers at once; use kq broker demote ID --maintenance`,
+      `${key}: expected broker ids, set for all brokers at once; use ${
+        BROKER_LISTS.get(key)
+      }`,
       { key },
     );
   }

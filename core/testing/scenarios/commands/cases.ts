@@ -208,6 +208,8 @@ export const CASES: readonly CommandCase[] = [
   { line: "broker list", varies: STATE },
   { line: "broker reload 3" },
   { line: "broker drain 3 --dry-run", varies: ["to", "sizeBytes"] },
+  { line: "broker remove 3 --dry-run", varies: STATE },
+  { line: "broker replace 3 4 --dry-run", varies: STATE },
   { line: "broker demote 2 --dry-run", varies: STATE },
   { line: "broker promote 5 --dry-run", varies: STATE },
   { line: "broker catch-up 3 --for 2s" },

@@ -12,6 +12,9 @@ import { type Job, retrying } from "../errors.ts";
 import type { RestoredTopic } from "./target.ts";
 import { isCopiedToTier } from "./tier_pacer.ts";
 import type { TopicCreation } from "./topic_creation.ts";
+import { placementCandidates } from "../../../replication/metadata/broker_eligibility.ts";
+import { readStatuses } from "../../reassignment/broker_status.ts";
+import { acceptsReplicas } from "../../reassignment/cordoned_brokers.ts";
 
 /** By default, a kq broker rejects writes below the smaller of these amounts of free space. */
 const RESERVE_MAX_BYTES = 256 * MIB;
@@ -52,19 +55,32 @@ export async function checkDiskSpace(
   );
   if (replicatedBytes(written) === 0) return false;
   const names = new Set(topics.map(({ name }) => name));
-  const writable = await retrying(job, () => readWritableBytes(admin, names));
+  const factorMax = local.reduce(
+    (max, each) => Math.max(max, each.replicationFactor),
+    1,
+  );
+  const writable = await retrying(
+    job,
+    () => readWritableBytes(admin, names, factorMax),
+  );
   if (writable === null && requiresSpace) {
     throw new ExitError(
       ExitCode.REFUSED,
       "--require-space: a broker did not report its free space, and nothing was changed: grant Describe on the cluster, or omit the flag",
     );
   }
-  if (writable === null || mayFit(written, writable)) return false;
+  if (writable === null) return false;
+  // The other replicas go to offline brokers, whose space is unknown.
+  const online = written.map(({ sizeBytes, replicationFactor }) => ({
+    sizeBytes,
+    replicationFactor: Math.min(replicationFactor, writable.length),
+  }));
+  if (mayFit(online, writable)) return false;
 
   const untiered = local.find(({ source }) => isCopiedToTier(source.configs));
   const text =
     `its replicas need ${
-      formatBytes(replicatedBytes(written))
+      formatBytes(replicatedBytes(online))
     }, and the space available on each broker is ${
       writable.map((bytes) => formatBytes(bytes)).join(", ")
     }: ` +
@@ -86,18 +102,24 @@ function replicatedBytes(partitions: readonly PartitionSize[]): number {
 }
 
 /**
- * By broker. Includes the trash, and the topics that the restore replaces or continues.
+ * For each online broker that may get replicas. Includes the trash, and the topics that
+ * the restore replaces or continues.
  *
  * @returns `null` if a broker does not report its free space to this user.
  */
 async function readWritableBytes(
   admin: Admin,
   restored: ReadonlySet<string>,
+  replicationFactor: number,
 ): Promise<number[] | null> {
-  const brokers = (await admin.describeLogDirs()).map(({ directories }) =>
-    directories.filter(({ error }) => error === null)
-  );
+  const logDirs = await admin.describeLogDirs();
+  const { statuses } = await readStatuses(admin, logDirs);
+  const candidates = placementCandidates(statuses, replicationFactor);
+  const brokers = logDirs.filter(({ brokerId }) =>
+    candidates.some(({ id, isOnline }) => id === brokerId && isOnline)
+  ).map(({ directories }) => directories.filter(acceptsReplicas));
   if (
+    brokers.length === 0 ||
     brokers.some((all) =>
       all.length === 0 || all.some(({ usableBytes }) => usableBytes < 0)
     )

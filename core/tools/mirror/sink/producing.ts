@@ -90,7 +90,7 @@ export async function ensureTopic(
 
 /**
  * The replication factor of a new topic: the requested one, or else the usual one, capped at
- * what the cluster can place. Only its controller knows whether offline brokers count for that.
+ * what the cluster can place. Only its controller knows which brokers can take replicas.
  */
 export async function replicasAt(
   admin: Admin,
@@ -100,12 +100,17 @@ export async function replicasAt(
 ): Promise<number | undefined> {
   if (asked !== null) return asked === -1 ? undefined : asked;
   let factor = Math.max(1, usual);
-  for (; factor > Math.max(1, admin.cluster.metadata.nodes.size); factor--) {
+  for (; factor > 1; factor--) {
     const [{ error }] = await admin.createTopics(
       [{ name, partitionCount: 1, replicationFactor: factor }],
       { validateOnly: true },
     );
     if (error === null) break;
+    // Another error, such as a missing permission, leaves only the number of online brokers.
+    if (
+      error.errorName !== "INVALID_REPLICATION_FACTOR" &&
+      factor <= admin.cluster.metadata.nodes.size
+    ) break;
   }
   return factor;
 }

@@ -1,0 +1,183 @@
+// kq broker remove and kq broker replace, on simulated combined nodes with a dynamic quorum.
+
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { sleep } from "../../core/platform/host/host.ts";
+import {
+  type Nodes,
+  withCombinedNodes,
+} from "../../core/testing/fixtures/three_nodes.ts";
+import type { KraftWorld } from "../../core/testing/fixtures/kraft_world.ts";
+import { kafkaScripts } from "../kafka_scripts/mod.ts";
+
+/** Four voters, and a topic with three records. Node 5 is not started. */
+function withFourNodes(test: (nodes: Nodes) => Promise<void>): Promise<void> {
+  return withCombinedNodes(5, async (nodes) => {
+    await nodes.world.start([4]);
+    await nodes.kq("topic create orders --partitions 4");
+    await nodes.kq("produce orders", { stdin: "a\nb\nc\n" });
+    await test(nodes);
+  }, () => ({
+    "controller.quorum.voters": "",
+    "controller.quorum.bootstrap.servers": "n1:9093,n2:9093,n3:9093",
+    "controller.quorum.auto.join.enable": "true",
+  }));
+}
+
+function voters(world: KraftWorld): number[] {
+  return world.controller(1)!.voters!.map(({ id }) => id).sort();
+}
+
+async function holders({ settled }: Nodes, topic: string): Promise<number[]> {
+  return [
+    ...new Set((await settled(topic)).flatMap(({ replicas }) => replicas)),
+  ].sort();
+}
+
+async function stop(world: KraftWorld, id: number): Promise<void> {
+  await world.stop(id);
+  await sleep(world.host.clock, 3000);
+}
+
+Deno.test("replace removes a dead node completely, and the node stays out when it returns", () =>
+  withFourNodes(async (nodes) => {
+    const { world, kq } = nodes;
+    world.kill(3);
+    await world.start([5]);
+    match(
+      (await kq("broker replace 3 5 --dry-run")).stderr,
+      /would remove voter 3/,
+    );
+    deepEqual(voters(world), [1, 2, 3, 4, 5]);
+    match(
+      (await kq("broker replace 3 5 --throttle 30MB/s")).stderr,
+      /removed broker 3; left to do/,
+    );
+    deepEqual(await holders(nodes, "orders"), [1, 2, 4, 5]);
+    await kq("wait cluster --healthy --for 30s");
+    await kq("kraft remove-voter 3");
+    await kq("kraft remove-voter 9", { exitCode: 1 });
+    await kq("broker replace 3 5");
+    equal((await kq("broker list --all -o name")).stdout, "1\n2\n4\n5\n");
+
+    await world.start([3]);
+    match(
+      world.warnings.join("\n"),
+      /Controller 3 is not a voter: this node was removed.*kq broker add 3/,
+    );
+    await kq("topic create five --replication-factor 5", { exitCode: 1 });
+    match((await kq("broker list")).stdout, /^3 .*up,removed/m);
+    deepEqual(voters(world), [1, 2, 4, 5]);
+    await kq("cluster health");
+
+    await kq("broker add 3");
+    await stop(world, 3);
+    await world.start([3]);
+    deepEqual(await holders(nodes, "orders"), [1, 2, 3, 4, 5]);
+    deepEqual(voters(world), [1, 2, 3, 4, 5]);
+    equal((await kq("consume orders --count")).stdout, "3\n");
+  }));
+
+Deno.test("remove takes out the quorum's running leader while another node is down", () =>
+  withFourNodes(async (nodes) => {
+    const { world, kq } = nodes;
+    await world.start([5]);
+    await stop(world, 2);
+    equal(world.leaderId(), 3);
+    match((await kq("broker remove 3")).stderr, /stop node 3/);
+    await stop(world, 3);
+    await kq("topic create later --replication-factor 4");
+    deepEqual(await holders(nodes, "later"), [1, 2, 4, 5]);
+    await world.start([2]);
+    await kq("wait cluster --healthy --for 30s");
+    equal((await kq("consume orders --count")).stdout, "3\n");
+  }));
+
+Deno.test("remove changes nothing if it would lose records or the quorum", () =>
+  withFourNodes(async ({ world, kq }) => {
+    await kq("topic create single --replica-assignment 4");
+    world.kill(4);
+    for (
+      const [line, exitCode, reason] of [
+        ["remove 4", 3, /without a leader .*single-0.*start broker 4/],
+        ["remove 2,3", 3, /majority of the remaining voters/],
+        ["remove 3", 3, /is to have 3 replicas/],
+        ["remove 9", 4, /does not exist/],
+        ["replace 3 5", 4, /broker 5 is not running/],
+        ["replace 3 3", 2, /both include broker 3/],
+      ] as const
+    ) match((await kq(`broker ${line}`, { exitCode })).stderr, reason);
+    deepEqual(voters(world), [1, 2, 3, 4]);
+    doesNotMatch((await kq("broker list")).stdout, /removed/);
+  }));
+
+Deno.test("remove continues after an interruption, and redirects a move to a node that has died", () =>
+  withFourNodes(async (nodes) => {
+    const { world, kq } = nodes;
+    await world.start([5]);
+    await kq("topic create large --replica-assignment 1:2:3");
+    for (let count = 0; count < 6; count++) {
+      await kq("produce large -z none", { stdin: `${"x".repeat(600_000)}\n` });
+    }
+    const { stderr } = await kq("broker replace 3 5 --throttle 10kB/s", {
+      interruptAfterMs: 5000,
+      exitCode: 130,
+    });
+    match(stderr, /not complete; to continue, run kq broker replace 3 5/);
+    deepEqual(await holders(nodes, "large"), [1, 2, 3, 5]);
+    ok(voters(world).includes(3));
+    world.kill(5);
+    await kq("broker remove 5 --throttle 30MB/s");
+    await kq("broker remove 3");
+    deepEqual(await holders(nodes, "large"), [1, 2, 4]);
+    deepEqual(voters(world), [1, 2, 4]);
+    equal((await kq("consume large --count")).stdout, "6\n");
+  }));
+
+for (
+  const removal of ["broker remove 4", "kafka-cluster.sh unregister --id 4"]
+) {
+  Deno.test(`a new disk keeps a node's marks, but a new node after ${removal} has none`, () =>
+    withFourNodes(async ({ world, kq }) => {
+      const list = async () => (await kq("broker list")).stdout;
+      await kq("broker demote 4 --maintenance");
+      await kq("broker drain 4");
+      await stop(world, 4);
+      world.wipe(4);
+      await world.start([4]);
+      match(await list(), /^4 .*up,drained,maintenance/m);
+      match(
+        (await kq("broker drain 3", { exitCode: 3 })).stderr,
+        /broker 4 is drained.*kq broker add 4/,
+      );
+
+      await stop(world, 4);
+      match(await list(), /^4 .*gone,drained/m);
+      equal((await kq("broker list -o name")).stdout, "1\n2\n3\n");
+      await kq(removal, removal.includes(".sh") ? { table: kafkaScripts } : {});
+      doesNotMatch(await list(), /^4/m);
+      world.wipe(4);
+      await world.start([4]);
+      doesNotMatch(await list(), /drained|maintenance|removed/);
+      deepEqual(voters(world), [1, 2, 3, 4]);
+    }));
+}
+
+Deno.test("remove names a static voter, and a default replication factor that is too high", () =>
+  withCombinedNodes(3, async ({ kq }) => {
+    const { stderr } = await kq("broker remove 3");
+    match(stderr, /default.replication.factor is 3, so new topics will fail/);
+    match(stderr, /node 3 is still a voter, because the quorum is static/);
+  }));
+
+Deno.test("drain starts the move of a partition only when it has a leader", () =>
+  withFourNodes(async (nodes) => {
+    const { world, kq } = nodes;
+    await kq("topic create single --replica-assignment 4");
+    await stop(world, 4);
+    const draining = kq("broker drain 4");
+    deepEqual(await holders(nodes, "orders"), [1, 2, 3]);
+    deepEqual(await holders(nodes, "single"), [4]);
+    await world.start([4]);
+    match((await draining).stderr, /waiting: partitions without a leader/);
+    ok(!(await holders(nodes, "single")).includes(4));
+  }));

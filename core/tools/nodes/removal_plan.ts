@@ -1,0 +1,178 @@
+// Plans the removal of nodes. Pure. The plan follows from the cluster's state alone, so a
+// repeated command continues where an interrupted one stopped.
+
+import { BROKER_ID_STEP } from "../../platform/config/broker/machine_brokers.ts";
+import { brokerList } from "../../replication/metadata/replica_logs.ts";
+import type { Voter } from "../health/quorum_health.ts";
+import { leaderlessOf, leaderlessText } from "../reassignment/leaderless.ts";
+import { isOnline, type Placement } from "../reassignment/placement.ts";
+import { quorumLoss } from "./voter_removal.ts";
+
+export interface RemovalFacts {
+  readonly placement: Placement;
+  /** Empty with a coordinator ensemble. */
+  readonly voters: readonly Voter[];
+  readonly isQuorumDynamic: boolean;
+  /** The brokers that are registered but offline. */
+  readonly fencedIds: readonly number[];
+}
+
+export interface RemovalGoal {
+  readonly ids: readonly number[];
+  /** The brokers that replace them, if any. */
+  readonly successors: readonly number[];
+}
+
+export interface RemovalStep {
+  readonly kind:
+    | "open"
+    | "mark"
+    | "move"
+    | "clear-marks"
+    | "remove-voter"
+    | "unregister";
+  readonly ids: readonly number[];
+}
+
+/** Whether every broker would honor `removed.brokers` as controller. */
+export function remembersRemovals({ placement }: RemovalFacts): boolean {
+  return placement.removed.unsupported.length === 0;
+}
+
+/** Why the removal would lose records or the quorum; `null` if it is safe. */
+export function removalProblem(
+  { placement, voters }: RemovalFacts,
+  { ids, successors }: RemovalGoal,
+): string | null {
+  const leaderless = leaderlessOf(placement, ids);
+  if (leaderless.length > 0) return leaderlessText(leaderless);
+  if (
+    successors.length === 0 &&
+    placement.statuses.every(({ id, isOnline, isRemoved }) =>
+      ids.includes(id) || !isOnline || isRemoved
+    )
+  ) {
+    return "no other broker is running; start another broker first";
+  }
+  return quorumLoss(voters, ids);
+}
+
+export function removalSteps(
+  facts: RemovalFacts,
+  { ids, successors }: RemovalGoal,
+): RemovalStep[] {
+  const { placement, voters, isQuorumDynamic } = facts;
+  const { statuses, maintenance, removed } = placement;
+  const isRemembered = remembersRemovals(facts);
+  const voterSteps = (isOnline: boolean): RemovalStep[] =>
+    voters.filter((voter) =>
+      isQuorumDynamic && ids.includes(voter.id) && voter.isOnline === isOnline
+    )
+      .map(({ id }) => ({ kind: "remove-voter", ids: [id] }));
+  const has = (id: number, mark: "isDrained" | "isRemoved"): boolean =>
+    statuses.some((each) => each.id === id && each[mark]);
+  const steps: RemovalStep[] = [
+    {
+      kind: "open",
+      ids: successors.filter((id) =>
+        has(id, "isDrained") || has(id, "isRemoved")
+      ),
+    },
+    {
+      kind: "mark",
+      ids: ids.filter((id) => isRemembered && !removed.ids.includes(id)),
+    },
+    // A dead voter counts as a failure, so it does not wait for the replicas.
+    ...voterSteps(false),
+    { kind: "move", ids },
+    {
+      kind: "clear-marks",
+      ids: ids.filter((id) =>
+        maintenance.ids.includes(id) || isRemembered && has(id, "isDrained")
+      ),
+    },
+    ...voterSteps(true),
+    // The mark ends a registration. Without it, only a stopped broker can be unregistered.
+    {
+      kind: "unregister",
+      ids: ids.filter((id) =>
+        !isRemembered && voters.length > 0 && !isOnline(placement, id)
+      ),
+    },
+  ];
+  return steps.filter((step) => step.ids.length > 0);
+}
+
+export function describeStep({ kind, ids }: RemovalStep): string {
+  const brokers = brokerList(ids);
+  return {
+    "open": `let ${brokers} take replicas again`,
+    "mark": `mark ${brokers} as removed`,
+    "move": `move all leaders and replicas off ${brokers}`,
+    "clear-marks": `clear the drained and maintenance marks of ${brokers}`,
+    "remove-voter": `remove voter ${ids[0]} from the metadata quorum`,
+    "unregister": `unregister ${brokers}`,
+  }[kind];
+}
+
+/** What the operator has to do on the machines afterwards; one line each. */
+export function remainingTasks(
+  facts: RemovalFacts,
+  { ids, successors }: RemovalGoal,
+): string[] {
+  const { placement, voters, isQuorumDynamic } = facts;
+  const isVoter = (id: number): boolean =>
+    voters.some((voter) => voter.id === id);
+  const nodeIds = ids.filter((id) =>
+    id < BROKER_ID_STEP || !ids.includes(id % BROKER_ID_STEP)
+  );
+  const tasks = nodeIds.map((id) => {
+    if (isVoter(id) && !isQuorumDynamic) {
+      return `node ${id} is still a voter, because the quorum is static: keep it running, or change all nodes ` +
+        `from controller.quorum.voters to controller.quorum.bootstrap.servers, and run kq broker remove ${id}`;
+    }
+    const { node } = placement.brokers.find((each) => each.id === id) ?? {};
+    if (
+      node !== undefined &&
+      placement.brokers.some((each) =>
+        each.node === node && !ids.includes(each.id)
+      )
+    ) {
+      return `lower brokers.per.machine on the node of broker ${id}, and restart that node`;
+    }
+    if (!isOnline(placement, id)) {
+      return `if the machine of node ${id} returns, disable its service`;
+    }
+    return `stop node ${id} and disable its service` +
+      (remembersRemovals(facts)
+        ? ""
+        : voters.length > 0
+        ? `, then run kq broker remove ${id} to unregister it; until then, it may get new replicas`
+        : "; until then, it may get new replicas");
+  });
+  const losesVoter = isQuorumDynamic && ids.some(isVoter);
+  tasks.push(
+    `${
+      successors.length > 0
+        ? "replace the old address in"
+        : "delete the old address from"
+    } the clients' bootstrap.servers` +
+      (isQuorumDynamic
+        ? ", and wherever controller.quorum.bootstrap.servers lists it"
+        : ""),
+  );
+  const voterCount = voters.filter(({ id }) => !ids.includes(id)).length;
+  if (losesVoter && voterCount < 3) {
+    tasks.push(
+      `add a controller: with ${
+        voterCount === 1 ? "1 voter" : "2 voters"
+      }, the metadata quorum survives no failure`,
+    );
+  }
+  if (voters.length === 0) {
+    tasks.push(
+      "if the machine also ran a server of the coordinator ensemble, see kq coordinator shrink --help",
+    );
+  }
+  return tasks;
+}

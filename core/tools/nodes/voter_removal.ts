@@ -1,0 +1,73 @@
+// Removes voters from the metadata quorum, and checks beforehand that it keeps its majority.
+
+import type { Admin } from "../../client/admin.ts";
+import { errorOfCode } from "../../client/client_error.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import {
+  removeRaftVoterRequest,
+  removeRaftVoterResponse,
+} from "../../platform/wire/kafka/messages/remove_raft_voter.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
+import { majorityOf } from "../../replication/metadata/quorum_voters.ts";
+import {
+  describeQuorum,
+  readVoters,
+  type Voter,
+} from "../health/quorum_health.ts";
+import { voterFindings } from "../health/voters.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
+
+const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
+
+/** Also asks the voters themselves, because the leader's report shows a stop only after seconds. */
+export async function probeVoters(admin: Admin): Promise<Voter[]> {
+  const { absent, brokerId } = await voterFindings(admin);
+  return (await readVoters(admin, brokerId)).map((voter) => ({
+    ...voter,
+    isOnline: voter.isOnline && !absent.includes(voter.id),
+  }));
+}
+
+/** Why the quorum would not survive without these voters; `null` if it would. */
+export function quorumLoss(
+  voters: readonly Voter[],
+  ids: readonly number[],
+): string | null {
+  const remaining = voters.filter(({ id }) => !ids.includes(id));
+  if (remaining.length === voters.length) return null;
+  if (remaining.length === 0) {
+    return `Node ${
+      voters.at(-1)!.id
+    } is the last voter, so it cannot be removed.`;
+  }
+  const offline = remaining.filter(({ isOnline }) => !isOnline).map(({ id }) =>
+    id
+  );
+  return remaining.length - offline.length >= majorityOf(remaining.length)
+    ? null
+    : `A majority of the remaining voters must be running (offline: ${
+      offline.join(", ")
+    }); start or remove the offline voters first.`;
+}
+
+/** @returns The error of the response, or `null`. */
+export async function removeVoter(
+  admin: Admin,
+  voterId: number,
+): Promise<KafkaError | null> {
+  const { cluster } = admin;
+  // Apache Kafka identifies a voter by its directory too.
+  const voters = await ifAvailable(
+    describeQuorum(admin).then(({ state }) => [...state.currentVoters]),
+  );
+  const voterDirectoryId =
+    voters.find(({ replicaId }) => replicaId === voterId)?.replicaDirectoryId ??
+      ZERO_UUID;
+  const { errorCode, errorMessage } = await cluster.callAny(
+    REMOVE_VOTER,
+    { clusterId: null, voterId, voterDirectoryId },
+    { deadlineMs: cluster.deadline() },
+  );
+  return errorOfCode(errorCode, errorMessage);
+}
