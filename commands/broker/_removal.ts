@@ -2,7 +2,7 @@
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { THROTTLE_PERMISSIONS } from "../../core/tools/cli/permissions.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -21,10 +21,7 @@ import { type PlanFlags, previewPlan } from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
-import {
-  isOnline,
-  knownBrokers,
-} from "../../core/tools/reassignment/placement.ts";
+import { isOnline } from "../../core/tools/reassignment/placement.ts";
 import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { runningBrokers, withFurtherBrokers } from "./_node_brokers.ts";
 import { Effects } from "../../core/tools/change/effects.ts";
@@ -45,6 +42,7 @@ import {
   describeStep,
   remainingTasks,
   remembersRemovals,
+  removableBrokers,
   type RemovalFacts,
   type RemovalGoal,
   removalProblem,
@@ -120,21 +118,18 @@ function resolveGoal(
   named: RemovalGoal,
 ): RemovalGoal {
   const { placement, voters, fencedIds } = facts;
-  const known = [
-    ...knownBrokers(placement),
-    ...fencedIds,
-    ...placement.removed.ids,
-    ...placement.maintenance.ids,
-    ...voters.filter(({ isOnline }) => !isOnline).map(({ id }) => id),
-  ];
-  const unknown = named.ids.find((id) => !known.includes(id));
-  if (unknown !== undefined) {
-    throw new ExitError(
-      ExitCode.NOT_FOUND,
-      voters.some(({ id }) => id === unknown)
-        ? `node ${unknown} is only a controller: remove it with kq kraft remove-voter ${unknown}`
-        : `broker ${unknown} does not exist, or is already removed (see kq broker list)`,
-    );
+  const known = removableBrokers(facts);
+  // Only the attempt to unregister it shows whether such a cluster has a stopped, empty broker.
+  const mayBeUnlisted = fencedIds === null && voters.length > 0 &&
+    named.successors.length === 0;
+  for (const id of named.ids.filter((id) => !known.includes(id))) {
+    if (voters.some((voter) => voter.id === id)) {
+      throw new ExitError(
+        ExitCode.NOT_FOUND,
+        `node ${id} is only a controller: remove it with kq kraft remove-voter ${id}`,
+      );
+    }
+    if (!mayBeUnlisted) throw unknownBroker(id);
   }
   const ids = withFurtherBrokers(context, placement, named.ids, known);
   const successors = runningBrokers(context, placement, named.successors);
@@ -145,6 +140,13 @@ function resolveGoal(
     );
   }
   return { ids, successors };
+}
+
+function unknownBroker(id: number): ExitError {
+  return new ExitError(
+    ExitCode.NOT_FOUND,
+    `broker ${id} does not exist, or is already removed (see kq broker list)`,
+  );
 }
 
 /** @throws {ExitError} If the removal is not safe, or the other brokers cannot take the replicas. */
@@ -200,8 +202,11 @@ async function execute(
       );
       exitCode = await runStep(context, admin, removal, step) ?? ExitCode.DONE;
       if (exitCode !== ExitCode.DONE) return exitCode;
+    } catch (error) {
+      exitCode = exitCodeOf(error);
+      throw error;
     } finally {
-      if (exitCode !== ExitCode.DONE) {
+      if (exitCode !== ExitCode.DONE && exitCode !== ExitCode.NOT_FOUND) {
         context.noteAtEnd(
           `the removal is not complete; to continue, run ${removal.flags.again} with the same flags`,
         );
@@ -262,7 +267,12 @@ async function runStep(
     case "remove-voter":
       return await leaveQuorum(admin, ids[0]);
     case "unregister":
-      for (const id of ids) await unregisterBroker(admin, id);
+      for (const id of ids) {
+        const wasRegistered = await unregisterBroker(admin, id);
+        if (!wasRegistered && !removableBrokers(facts).includes(id)) {
+          throw unknownBroker(id);
+        }
+      }
   }
 }
 

@@ -178,7 +178,7 @@ function noteOffline(
   for (const id of ids) {
     if (isOnline(placement, id)) continue;
     note(
-      `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it; if it is gone for good, run kq broker remove ${id}`,
+      `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it; if it is gone from a KRaft-style cluster, run kq broker remove ${id}`,
     );
   }
 }

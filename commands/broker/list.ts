@@ -55,7 +55,7 @@ export default command({
         await noteIfHidden(context, admin, "topics");
         // Scripts count these rows to learn how many brokers to wait for.
         const fencedIds = isTable || flags.all
-          ? await readFencedIds(admin)
+          ? await readFencedIds(admin) ?? []
           : [];
         return await brokerRows(admin, nowMs, fencedIds);
       },

@@ -1,4 +1,4 @@
-// kq broker remove and kq broker replace, on simulated combined nodes with a dynamic quorum.
+// kq broker remove and kq broker replace, on simulated clusters.
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { sleep } from "../../core/platform/host/host.ts";
@@ -8,6 +8,8 @@ import {
 } from "../../core/testing/fixtures/three_nodes.ts";
 import type { KraftWorld } from "../../core/testing/fixtures/kraft_world.ts";
 import { kafkaScripts } from "../kafka_scripts/mod.ts";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { withBrokers } from "../../core/testing/fixtures/broker_world.ts";
 
 /** Four voters, and a topic with three records. Node 5 is not started. */
 function withFourNodes(test: (nodes: Nodes) => Promise<void>): Promise<void> {
@@ -180,4 +182,28 @@ Deno.test("drain starts the move of a partition only when it has a leader", () =
     await world.start([4]);
     match((await draining).stderr, /waiting: partitions without a leader/);
     ok(!(await holders(nodes, "single")).includes(4));
+  }));
+
+Deno.test("with a coordinator ensemble, replace and remove work on dead brokers", () =>
+  withBrokers(4, async (world) => {
+    const { host } = world.zk;
+    const kq = async (line: string): Promise<string> => {
+      const { exitCode, stdout, stderr } = await runCommand([
+        ...line.split(" "),
+        "-b",
+        "b1:9092",
+      ], { host });
+      equal(exitCode, 0, `${line}: ${stderr}`);
+      return stdout;
+    };
+    await kq("topic create t --replica-assignment 3:1");
+    await kq("broker drain 2");
+    world.kill(2);
+    await sleep(host.clock, 30_000);
+    await kq("broker remove 2");
+    world.kill(3);
+    match(await kq("broker replace 3 4"), /^t +0 +(1,3|3,1) +(1,4|4,1) +true/m);
+    await kq("wait cluster --healthy --for 1m");
+    await world.start(3);
+    match(await kq("broker list"), /^3 .*up,removed/m);
   }));

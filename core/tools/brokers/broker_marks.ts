@@ -97,7 +97,7 @@ export async function changeMark(
 
 /** The change that clears a mark from those of `ids` that have it. */
 export function clearingOf(
-  marks: Pick<Marks, MarkChange["mark"]>,
+  marks: Marks,
   mark: MarkChange["mark"],
   ids: readonly number[],
 ): MarkChange {

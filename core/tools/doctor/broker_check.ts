@@ -15,7 +15,9 @@ export const idleBrokersCheck: Check = {
     const holders = new Set(
       cluster.partitions.flatMap(({ replicas }) => replicas),
     );
-    const gone = (await readFencedIds(admin)).filter((id) => !holders.has(id));
+    const gone = (await readFencedIds(admin) ?? []).filter((id) =>
+      !holders.has(id)
+    );
     return [
       ...gone.map((id): Finding => ({
         what: `broker ${id} is registered, but is offline and has no replicas`,

@@ -53,10 +53,11 @@ export async function leaveQuorum(admin: Admin, id: number): Promise<void> {
   if (error !== null && error.errorName !== "VOTER_NOT_FOUND") throw error;
 }
 
+/** @returns False if the broker was not registered. */
 export async function unregisterBroker(
   { cluster }: Admin,
   brokerId: number,
-): Promise<void> {
+): Promise<boolean> {
   const { errorCode, errorMessage } = await cluster.callAny(UNREGISTER, {
     brokerId,
   }, { deadlineMs: cluster.deadline() });
@@ -64,6 +65,7 @@ export async function unregisterBroker(
   if (error !== null && error.errorName !== "BROKER_ID_NOT_REGISTERED") {
     throw error;
   }
+  return error === null;
 }
 
 /** A warning if too few brokers would remain for a new topic. It needs DescribeConfigs, and is `null` without. */
@@ -72,7 +74,9 @@ export async function replicationFactorWarning(
   { placement, fencedIds }: RemovalFacts,
   { ids, successors }: RemovalGoal,
 ): Promise<string | null> {
-  const remaining = [...new Set([...knownBrokers(placement), ...fencedIds])]
+  const remaining = [
+    ...new Set([...knownBrokers(placement), ...fencedIds ?? []]),
+  ]
     .filter((id) =>
       successors.includes(id) ||
       !ids.includes(id) && !placement.removed.ids.includes(id)

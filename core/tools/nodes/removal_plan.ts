@@ -5,7 +5,11 @@ import { BROKER_ID_STEP } from "../../platform/config/broker/machine_brokers.ts"
 import { brokerList } from "../../replication/metadata/replica_logs.ts";
 import type { Voter } from "../health/quorum_health.ts";
 import { leaderlessOf, leaderlessText } from "../reassignment/leaderless.ts";
-import { isOnline, type Placement } from "../reassignment/placement.ts";
+import {
+  isOnline,
+  knownBrokers,
+  type Placement,
+} from "../reassignment/placement.ts";
 import { quorumLoss } from "./voter_removal.ts";
 
 export interface RemovalFacts {
@@ -13,8 +17,8 @@ export interface RemovalFacts {
   /** Empty with a coordinator ensemble. */
   readonly voters: readonly Voter[];
   readonly isQuorumDynamic: boolean;
-  /** The brokers that are registered but offline. */
-  readonly fencedIds: readonly number[];
+  /** The brokers that are registered but offline; `null` if the cluster cannot list them. */
+  readonly fencedIds: readonly number[] | null;
 }
 
 export interface RemovalGoal {
@@ -37,6 +41,19 @@ export interface RemovalStep {
 /** Whether every broker would honor `removed.brokers` as controller. */
 export function remembersRemovals({ placement }: RemovalFacts): boolean {
   return placement.removed.unsupported.length === 0;
+}
+
+/** The brokers that the cluster lists anywhere. A running voter that is no broker is only a controller. */
+export function removableBrokers(
+  { placement, voters, fencedIds }: RemovalFacts,
+): number[] {
+  const { drained, maintenance, removed } = placement;
+  return [
+    ...knownBrokers(placement),
+    ...fencedIds ?? [],
+    ...[drained, maintenance, removed].flatMap(({ ids }) => ids),
+    ...voters.filter(({ isOnline }) => !isOnline).map(({ id }) => id),
+  ];
 }
 
 /** Why the removal would lose records or the quorum; `null` if it is safe. */

@@ -2,7 +2,11 @@
 
 import type { Admin } from "../../client/admin.ts";
 import type { BrokerLogDirs } from "../../client/admin/types.ts";
-import { errorOfCode, isNetworkFailure } from "../../client/client_error.ts";
+import {
+  errorOfCode,
+  isNetworkFailure,
+  isUnsupported,
+} from "../../client/client_error.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   describeClusterRequest,
@@ -10,7 +14,6 @@ import {
 } from "../../platform/wire/kafka/messages/describe_cluster.ts";
 import type { BrokerStatus } from "../../replication/metadata/broker_eligibility.ts";
 import { closedBrokers } from "./cordoned_brokers.ts";
-import { ifAvailable } from "../topics/replica_status.ts";
 import { type Marks, readMarks } from "../brokers/broker_marks.ts";
 
 const DESCRIBE_CLUSTER = exchange(
@@ -18,22 +21,28 @@ const DESCRIBE_CLUSTER = exchange(
   describeClusterResponse,
 );
 
-/** The brokers that are registered but offline. Only KRaft-style kq and Apache Kafka 4.0 or later list them. */
-export function readFencedIds({ cluster }: Admin): Promise<number[]> {
-  return ifAvailable(
-    cluster.callAny(DESCRIBE_CLUSTER, {
-      includeClusterAuthorizedOperations: false,
-      includeFencedBrokers: true,
-    }, { deadlineMs: cluster.deadline() }).then(
-      ({ errorCode, errorMessage, brokers }) => {
-        const error = errorOfCode(errorCode, errorMessage);
-        if (error !== null) throw error;
-        return brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) =>
-          brokerId
-        );
+/** The brokers that are registered but offline; `null` before Apache Kafka 4.0, which cannot list them. */
+export async function readFencedIds(
+  { cluster }: Admin,
+): Promise<number[] | null> {
+  try {
+    const { errorCode, errorMessage, brokers } = await cluster.callAny(
+      DESCRIBE_CLUSTER,
+      {
+        includeClusterAuthorizedOperations: false,
+        includeFencedBrokers: true,
       },
-    ),
-  );
+      { deadlineMs: cluster.deadline() },
+    );
+    const error = errorOfCode(errorCode, errorMessage);
+    if (error !== null) throw error;
+    return brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) =>
+      brokerId
+    );
+  } catch (error) {
+    if (isUnsupported(error)) return null;
+    throw error;
+  }
 }
 
 /**

@@ -22,21 +22,19 @@ import {
   type BrokerStatus,
   canTakeReplicas,
 } from "../../replication/metadata/broker_eligibility.ts";
-import type { Mark } from "../brokers/broker_marks.ts";
+import type { Marks } from "../brokers/broker_marks.ts";
 import { readStatuses } from "./broker_status.ts";
 
 /** The fraction of a disk that reassignments leave free, for data written in the meantime. */
 const FREE_PART = 0.05;
 
-export interface Placement {
+export interface Placement extends Marks {
   /** Only a broker that can take replicas counts as live. */
   readonly brokers: readonly PlannedBroker[];
   /** Partitions that are being reassigned count as being at their target, and stay there. */
   readonly partitions: readonly PlacedPartition[];
   readonly moving: readonly PartitionReassignment[];
   readonly statuses: readonly BrokerStatus[];
-  readonly maintenance: Mark;
-  readonly removed: Mark;
   /** Brokers whose log directories could not be described. */
   readonly unreported: readonly number[];
 }
@@ -52,7 +50,6 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
   ]);
   const sizes = sizesOf(logDirs);
   const { statuses, marks } = await readStatuses(admin, logDirs);
-  const { maintenance, removed } = marks;
   const targets = new Map(
     moving.map((move) => [partitionKey(move), targetOf(move)]),
   );
@@ -62,11 +59,10 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
       isLive: statuses.some((each) =>
         each.id === broker.id && canTakeReplicas(each)
       ),
-      isInMaintenance: maintenance.ids.includes(broker.id),
+      isInMaintenance: marks.maintenance.ids.includes(broker.id),
     })),
     statuses,
-    maintenance,
-    removed,
+    ...marks,
     partitions: described.flatMap(({ partitions }) => partitions)
       .map(({ topic, partition, replicas, isr, leader }) => {
         const key = partitionKey({ topic, partition });
