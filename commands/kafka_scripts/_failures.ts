@@ -7,7 +7,11 @@ import { HostError } from "../../core/platform/host/host.ts";
 import { formatAddress } from "../../core/platform/rpc/client.ts";
 import { hiddenByAcls } from "../../core/tools/access/visibility.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { withKeyWords } from "../../core/tools/cli/java_exception.ts";
+import {
+  errorNameOf,
+  JavaException,
+  withKeyWords,
+} from "../../core/tools/cli/java_exception.ts";
 import {
   BrokenPipeError,
   UsageError,
@@ -82,11 +86,15 @@ function retryWarning(
 
 /** A denial as Java's producer and consumers word it. */
 export function clientDenial(error: unknown, topic: string, group = ""): Error {
-  return withKeyWords(asError(error), {
-    TOPIC_AUTHORIZATION_FAILED:
-      `Not authorized to access topics: [${topic}] (TOPIC_AUTHORIZATION_FAILED)`,
+  const denial = withKeyWords(asError(error), {
+    TOPIC_AUTHORIZATION_FAILED: `Not authorized to access topics: [${topic}]`,
     GROUP_AUTHORIZATION_FAILED: `Not authorized to access group: ${group}`,
   });
+  // Java's clients also log the error code.
+  if (denial instanceof JavaException) {
+    denial.message += ` (${errorNameOf(error)})`;
+  }
+  return denial;
 }
 
 /** Avoids the words "not authorized", which a script would take for a denied request. */
@@ -96,5 +104,7 @@ export async function noteIfRestricted(
   kind: "topics" | "groups",
 ): Promise<void> {
   if (await hiddenByAcls(admin, kind) === null) return;
-  note(`note: the brokers hide any ${kind} that this user may not describe`);
+  note(
+    `note: the brokers hide any ${kind} that this user has no permission to describe`,
+  );
 }

@@ -136,18 +136,10 @@ export default command({
       await loop.run(flags, format);
     } catch (error) {
       if (errorNameOf(error) === null) throw error;
-      const denial = clientDenial(
-        error,
-        flags.topic ?? flags.include!,
-        config.get("group.id"),
-      );
+      const topic = flags.topic ?? flags.include!;
+      const denial = clientDenial(error, topic, config.get("group.id"));
       context.fail(`${CONSUMER_FAILURE}: ${exceptionText(denial)}`);
-      // Scripts rely on Kafka's exit code 0 after --timeout-ms, also for a topic that they may not describe.
-      const isHidden = errorNameOf(error) === "TOPIC_AUTHORIZATION_FAILED" &&
-        consumer.assignment.length === 0;
-      return isHidden && (flags["timeout-ms"] ?? -1) >= 0
-        ? ExitCode.DONE
-        : ExitCode.FAILED;
+      return ExitCode.FAILED;
     } finally {
       endWatch();
       await loop.commit().finally(() => consumer.close());
@@ -254,7 +246,14 @@ class PrintLoop {
       }
       const chunks = await this.#consumer.poll(
         waitMs > 0 ? Math.min(POLL_MS, waitMs) : GRACE_POLL_MS,
-      );
+      ).catch((error) => {
+        const isHidden = errorNameOf(error) === "TOPIC_AUTHORIZATION_FAILED" &&
+          this.#consumer.assignment.length === 0;
+        if (!isHidden || idleMs === Infinity) throw error;
+        // Scripts rely on the exit code 0 of --timeout-ms, which Kafka's tool has here too.
+        fail(`ERROR ${exceptionText(clientDenial(error, flags.topic!))}`);
+        return [];
+      });
       if (chunks.length > 0) {
         const countBefore = this.count;
         await this.#print(chunks, countMax, format);

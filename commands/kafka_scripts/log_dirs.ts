@@ -39,7 +39,9 @@ export default command({
         const unknown = ids?.filter((id) => !live.includes(id)) ?? [];
         if (unknown.length > 0) {
           throw new Error(
-            `ERROR: The given brokers do not exist from --broker-list: ${unknown}. Online brokers: ${live}`,
+            `ERROR: The given brokers do not exist from --broker-list: ${unknown}. Broker ${
+              unknown[0]
+            } is not among the brokers that are up (${live})`,
           );
         }
         return await admin.describeLogDirs({ brokers: ids });

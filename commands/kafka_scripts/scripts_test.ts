@@ -79,6 +79,12 @@ Deno.test("a script exits with 1 on every failure, and names Java's exception", 
       equal(code, 1, line);
       match(err, reason);
     }
+    const long = await script(
+      world,
+      "kafka-console-producer.sh --topic t --producer-property max.request.size=1000",
+      "x".repeat(5_000_000),
+    );
+    match(long.err, /RecordTooLargeException: .*max\.request\.size/);
   }));
 
 Deno.test("the flags and classes of older Kafka give its output", () =>

@@ -99,6 +99,8 @@ export function withKeyWords(error: Error, words: ByError): Error {
     exceptionClass(name),
     error.message === errorTable[name].text
       ? words[name]
+      : error.message.includes(words[name])
+      ? error.message
       : `${words[name]} (${error.message})`,
     { cause: error },
   );
