@@ -33,6 +33,7 @@ import { badNodesScenario } from "../../core/testing/scenarios/nodes/bad_nodes.t
 import { badDaysScenario } from "../../core/testing/scenarios/cluster/bad_days.ts";
 import { faultModelScenario } from "../../core/testing/scenarios/nodes/fault_model.ts";
 import { powerCutScenario } from "../../core/testing/scenarios/nodes/power_cut.ts";
+import { requestsScenario } from "../../core/testing/scenarios/requests.ts";
 import { memoryScenario } from "../../core/testing/scenarios/memory.ts";
 
 export const scenarios: readonly Scenario[] = [
@@ -55,6 +56,7 @@ export const scenarios: readonly Scenario[] = [
   shareScenario,
   libraryScenario,
   memoryScenario,
+  requestsScenario,
 ];
 
 interface Job {

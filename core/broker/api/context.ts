@@ -21,7 +21,7 @@ import type { Broker, BrokerView } from "./broker.ts";
 import { Failure } from "../common/error_response.ts";
 import type { SaslAuthenticator } from "../auth/sasl_authenticator.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
-import type { Granted } from "../../platform/rpc/connection_memory.ts";
+import type { RequestResources } from "../../platform/rpc/server_request.ts";
 
 /** The connection on which a request arrived. */
 export interface ClientConnection {
@@ -50,8 +50,6 @@ export interface ClientConnection {
   readonly sendsFiles?: boolean;
   /** The connection limit that it exceeds, if any. */
   readonly exceededLimit?: string | null;
-  /** Memory for `HandlerContext.responseBuffer`, within the budget. */
-  takeResponseBuffer?(sizeBytes: number): Granted;
   /** Counts a producer id that is new to a partition against this client. */
   noteNewProducer?(): void;
   /** Records a successful append, for `kq topic producers`. */
@@ -81,8 +79,8 @@ export interface HandlerContext<Uses extends keyof Broker = never> {
   readonly isRelayed?: boolean;
   /** Time that worker threads spent on it, for the request quota. */
   workerMs?: number;
-  /** The memory that the handler has taken for its response. The dispatcher gives it back. */
-  responseBuffer?: Uint8Array;
+  /** Its memory and its cancellation; missing if it did not arrive on a socket. */
+  readonly resources?: RequestResources;
 }
 
 /** A permission without which the whole request is rejected; it is on the cluster if no name is given. */
@@ -112,8 +110,7 @@ interface ApiHandler<
    */
   readonly requires: "nothing" | "each" | readonly Requirement<Q>[];
   /**
-   * Handles a request. Bytes in the request are views of the connection's buffer: they
-   * are valid until the promise settles, and must be copied to be kept longer.
+   * Handles a request.
    *
    * @throws {KafkaError} If the whole request is rejected.
    */
@@ -137,6 +134,11 @@ interface ApiHandler<
    * connection run one after another.
    */
   readonly letsNextStart?: boolean;
+  /**
+   * True if bytes in the request are views of its frame instead of copies. They hold the
+   * request budget until `resources.releaseFrame`, or else until the response is ready.
+   */
+  readonly borrowsFrame?: boolean;
 }
 
 /** A row of the API table, its types erased. */
@@ -150,6 +152,7 @@ export interface ServedApi {
   /** True for inter-broker requests, which no quota throttles. */
   readonly isBetweenBrokers: boolean;
   readonly letsNextStart: boolean;
+  readonly borrowsFrame: boolean;
   /** @throws {KafkaError} If a permission that the whole request needs is missing. */
   readonly checkPermissions: (request: unknown, authorizer: Authorizer) => void;
   readonly handle: (
@@ -198,6 +201,7 @@ export function serve<
       serving.requires,
     ) as ServedApi["checkPermissions"],
     letsNextStart: serving.letsNextStart === true,
+    borrowsFrame: serving.borrowsFrame === true,
     handle: serving.handle as ServedApi["handle"],
     failure: serving.failure as ServedApi["failure"],
   };

@@ -12,6 +12,7 @@ import {
 } from "../../platform/base/units.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { Clock } from "../../platform/host/host.ts";
+import { LONG_MEMORY_WAIT_MS } from "../../platform/rpc/server.ts";
 import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import { remedyFor, type Resource } from "./strain_remedies.ts";
 import {
@@ -20,7 +21,15 @@ import {
   TopClients,
 } from "./top_clients.ts";
 
-type Sampled = "memory" | "connections";
+/** What a connection adds to its client's amount. */
+const SAMPLED = {
+  memory: ({ memoryBytes }) => memoryBytes,
+  "memory-waits": ({ memoryWaitMs }) =>
+    memoryWaitMs > LONG_MEMORY_WAIT_MS ? 1 : 0,
+  connections: () => 1,
+} satisfies Record<string, (connection: ServerConnection) => number>;
+
+type Sampled = keyof typeof SAMPLED;
 type Counted = Exclude<Resource, Sampled>;
 
 /** A client that causes `countMin` within one period is reported. */
@@ -108,7 +117,7 @@ export class ClientStrain {
     if (last !== undefined && atMs - last.atMs < SECOND_MS) return;
     let clients = new TopClients();
     for (const connection of this.#options.connections()) {
-      const amount = resource === "memory" ? connection.memoryBytes : 1;
+      const amount = SAMPLED[resource](connection);
       if (amount === 0 || connection.role === "node") continue;
       if (connection.exceededLimit === null) {
         clients.add(nameOf(connection), amount);

@@ -14,6 +14,7 @@ import { DiskTrend } from "../../platform/metrics/disk_trend.ts";
 import { Tick, TICK_MS } from "../../platform/metrics/meter.ts";
 import type { EndedRequest } from "../../platform/metrics/request_metrics.ts";
 import type { Program } from "../../platform/monitor/process_mbeans.ts";
+import type { ServerMemory } from "../../platform/rpc/server_memory.ts";
 import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import type { ClientStrain } from "./client_strain.ts";
 
@@ -33,7 +34,7 @@ interface MonitoredParts {
   readonly program: Program | null;
   readonly connections: () => Iterable<ServerConnection>;
   /** The memory held by requests and responses in progress. */
-  readonly bufferedBytes: () => number;
+  readonly memory: () => ServerMemory;
   readonly strain: ClientStrain;
 }
 

@@ -5,6 +5,7 @@ import type { ClientName } from "./top_clients.ts";
 
 export type Resource =
   | "memory"
+  | "memory-waits"
   | "connections"
   | "producer-ids"
   | "groups"
@@ -15,6 +16,8 @@ export function remedyFor(resource: Resource, client: ClientName): string {
   switch (resource) {
     case "memory":
       return `give the node more memory, or ${quotaRemedy(client)}`;
+    case "memory-waits":
+      return "give the node more memory, or lower the batch and fetch sizes of clients on slow links";
     case "connections":
       return "restart it, or make it close its unused connections; " +
         "max.connections.per.ip.overrides limits only the new connections of its host";

@@ -102,6 +102,10 @@ export class BrokerLimits implements ServerLimits {
     return sizeBytes > 0 ? sizeBytes : this.#configuration.budgets.requestBytes;
   }
 
+  get waitingMemoryMaxBytes(): number {
+    return this.#configuration.budgets.waitingBytes;
+  }
+
   get responseMemoryMaxBytes(): number {
     return Math.min(
       this.memoryMaxBytes,

@@ -14,7 +14,6 @@ import {
 import { Authorizer } from "../auth/authorizer.ts";
 import { batchAt } from "../../platform/record/record_stream.ts";
 import { batchProducerId } from "../../platform/record/batch_header.ts";
-import type { Granted } from "../../platform/rpc/connection_memory.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { clientKey } from "../common/top_clients.ts";
 import {
@@ -46,7 +45,8 @@ export class BrokerConnection implements ClientConnection {
   readonly #certified: string;
   readonly #connection: ServerConnection;
   readonly #broker: Broker;
-  #isIdentified = false;
+  /** Its name, from the first request after its authentication. */
+  #key: string | null = null;
 
   constructor(
     connection: ServerConnection,
@@ -60,6 +60,7 @@ export class BrokerConnection implements ClientConnection {
     this.#broker = broker;
     this.#certified = certified ?? ANONYMOUS;
     this.authorizer = new Authorizer(broker, this);
+    connection.owner = () => this.#key ?? clientKey(this);
   }
 
   /**
@@ -70,13 +71,12 @@ export class BrokerConnection implements ClientConnection {
   identify(api: ServedApi, request: unknown, context: RequestContext): void {
     const connection = this.#connection;
     const { exceededLimit } = connection;
-    if (this.#isIdentified && !exceededLimit && !api.isBetweenBrokers) return;
-    if (!this.#isIdentified) connection.owner = clientKey(this);
+    if (this.#key !== null && !exceededLimit && !api.isBetweenBrokers) return;
     const isOpening = OPENING_APIS.has(api.key);
-    connection.mayBeNode = isOpening && !this.#isIdentified &&
+    connection.mayBeNode = isOpening && this.#key === null &&
       namesBroker(context.clientId ?? "");
     if (!isOpening) {
-      this.#isIdentified = true;
+      this.#key ??= clientKey(this);
       if (connection.role !== "node") {
         connection.role = roleOf(api, request, context);
       }
@@ -92,10 +92,6 @@ export class BrokerConnection implements ClientConnection {
 
   get memoryBytes(): number {
     return this.#connection.memoryBytes;
-  }
-
-  takeResponseBuffer(sizeBytes: number): Granted {
-    return this.#connection.takeResponseBuffer(sizeBytes);
   }
 
   noteNewProducer(): void {

@@ -9,7 +9,7 @@ import { AssertionError } from "../../platform/base/assert.ts";
 import { readInt16, readInt32 } from "../../platform/base/big_endian.ts";
 import { ERROR, stackOf } from "../../platform/base/logger.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
-import type { BufferPool } from "../../platform/rpc/buffer_pool.ts";
+import type { MemoryBudget } from "../../platform/rpc/memory_budget.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { FRAME_PREFIX_BYTES } from "../../platform/rpc/frame_stream.ts";
 import {
@@ -17,7 +17,8 @@ import {
   type Outcome,
   PendingReply,
   type Reply,
-} from "../../platform/rpc/server_connection.ts";
+} from "../../platform/rpc/reply.ts";
+import type { ServerRequest } from "../../platform/rpc/server_request.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
@@ -46,12 +47,14 @@ import { GROUP_APIS, watchingGroup } from "./group_strain.ts";
 
 /** API key, version and correlation id: what every header starts with. */
 const HEADER_START_BYTES = 8;
+/** A decoded list element, and what a waiting handler keeps for it. */
+const ELEMENT_BYTES = 400;
 
 /** A request in flight. */
 export class Call implements Completion {
   readonly #broker: Broker;
-  readonly #pool: BufferPool;
-  readonly #frame: Uint8Array;
+  readonly #pool: MemoryBudget;
+  readonly #request: ServerRequest;
   readonly #connection: BrokerConnection;
   readonly #api: ServedApi;
   #context: RequestContext;
@@ -69,14 +72,15 @@ export class Call implements Completion {
   /** @throws {FrameError} If the API is unknown or the header does not decode. */
   constructor(
     broker: Broker,
-    pool: BufferPool,
+    pool: MemoryBudget,
     connection: BrokerConnection,
     frame: Uint8Array,
+    request: ServerRequest,
     byKey: ReadonlyMap<number, ServedApi>,
   ) {
     this.#broker = broker;
     this.#pool = pool;
-    this.#frame = frame;
+    this.#request = request;
     this.#connection = connection;
     if (frame.length < HEADER_START_BYTES) {
       throw this.#malformed(`a header of ${frame.length} bytes`);
@@ -91,6 +95,7 @@ export class Call implements Completion {
       connection.authorizer,
       broker,
     );
+    this.#reader.copiesViews = !api.borrowsFrame;
     const apiVersion = readInt16(frame, 2);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];
     const clientId = isKnown ? this.#readHeader() : null;
@@ -103,6 +108,7 @@ export class Call implements Completion {
       correlationId: readInt32(frame, 4),
       clientId,
       isFromBroker: false,
+      resources: request,
     };
     connection.clientId = this.#context.clientId ?? "";
     connection.requestCount++;
@@ -152,6 +158,11 @@ export class Call implements Completion {
         null,
         `a ${request.name} (key ${key}) that does not decode`,
       );
+    }
+    this.#request.decodedBytes = this.#reader.elementCount * ELEMENT_BYTES;
+    if (!this.#api.borrowsFrame) {
+      this.#request.decodedBytes += this.#watch.requestBytes;
+      this.#request.releaseFrame();
     }
     this.#topicIds = topicIdMapping(key, apiVersion);
     if (this.#topicIds !== null) {
@@ -211,11 +222,7 @@ export class Call implements Completion {
     if (FETCHES.has(this.#api.key) && this.#connection.login?.isLongExpired) {
       this.#connection.close("its SASL session expired while a fetch waited");
     }
-    if (!this.#connection.isOpen) {
-      const unused = this.#takeResponseBuffer();
-      if (unused !== undefined) this.#pool.give(unused);
-      return null;
-    }
+    if (!this.#connection.isOpen) return null;
     try {
       return this.#respond(response, this.#body);
     } catch (error) {
@@ -242,7 +249,7 @@ export class Call implements Completion {
     }
     if (this.#busyMs === 0) this.#noteBusy();
     const waitMs = waitAfter(this.#api, this.#context, {
-      requestBytes: this.#frame.length,
+      requestBytes: this.#watch.requestBytes,
       responseBytes: response === null
         ? 0
         : codecFor(this.#api.response, this.#context.apiVersion)
@@ -315,12 +322,6 @@ export class Call implements Completion {
     return new FrameError(reason);
   }
 
-  #takeResponseBuffer(): Uint8Array | undefined {
-    const buffer = this.#context.responseBuffer;
-    if (buffer !== undefined) this.#context.responseBuffer = undefined;
-    return buffer;
-  }
-
   #noResponse(): null {
     this.#watch.onResponse(null);
     return null;
@@ -333,7 +334,7 @@ export class Call implements Completion {
       response,
       this.#watch,
       this.#pool,
-      this.#takeResponseBuffer(),
+      this.#request.takeResponseBuffer(),
     );
     this.#connection.bytesOut += FRAME_PREFIX_BYTES + readInt32(reply.bytes, 0);
     this.#watch.onResponse(response);

@@ -3,12 +3,12 @@
 //   request:   int16 api key, int16 version, int32 correlation id, rest of the header, body
 //   response:  int32 size, header with the correlation id, body
 
-import type { BufferPool } from "../../platform/rpc/buffer_pool.ts";
+import type { MemoryBudget } from "../../platform/rpc/memory_budget.ts";
 import { FRAME_PREFIX_BYTES } from "../../platform/rpc/frame_stream.ts";
-import {
-  type FrameHandler,
-  PendingReply,
-  type ServerConnection,
+import { PendingReply } from "../../platform/rpc/reply.ts";
+import type {
+  FrameHandler,
+  ServerConnection,
 } from "../../platform/rpc/server_connection.ts";
 import type { Broker } from "../api/broker.ts";
 import type { ServedApi } from "../api/context.ts";
@@ -25,17 +25,24 @@ interface DispatchOptions {
   readonly logins: Pick<SaslListeners, "begin">;
   readonly certificates: Pick<ListenerTls, "principalOf">;
   /** The pool for response buffers, which are returned once they are sent. */
-  readonly pool: () => BufferPool;
+  readonly pool: () => MemoryBudget;
 }
 
 /** Creates the frame handler of all connections. */
 export function dispatcher(options: DispatchOptions): FrameHandler {
   const byKey = new Map(options.apis.map((api) => [api.key, api]));
-  return (frame, connection) => {
+  return (frame, connection, request) => {
     const client = attached(connection, options);
     const verdict = client.login?.judge(frame) ?? "serve";
     if (verdict === "token") return respondBare(client.login!, frame);
-    const call = new Call(options.broker, options.pool(), client, frame, byKey);
+    const call = new Call(
+      options.broker,
+      options.pool(),
+      client,
+      frame,
+      request,
+      byKey,
+    );
     if (verdict === "serve") return call.run();
     const rejection = Promise.resolve(call.rejectUnauthenticated());
     const reason = "it sent another request during authentication";

@@ -1,12 +1,11 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
-import { BufferPool } from "../../platform/rpc/buffer_pool.ts";
+import { MemoryBudget } from "../../platform/rpc/memory_budget.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
-import {
-  PendingReply,
-  type Reply,
-  type ServerConnection,
-} from "../../platform/rpc/server_connection.ts";
+import { PendingReply, type Reply } from "../../platform/rpc/reply.ts";
+import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
+import type { ServerMemory } from "../../platform/rpc/server_memory.ts";
+import { ServerRequest } from "../../platform/rpc/server_request.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { encodeRequestFrame } from "../../platform/wire/kafka/frames.ts";
@@ -37,7 +36,7 @@ const CLIENT = { clientSoftwareName: "test", clientSoftwareVersion: "1.0" };
 class Bench {
   readonly lines: string[] = [];
   readonly metrics = new BrokerMetrics();
-  readonly pool = new BufferPool();
+  readonly pool = new MemoryBudget(Infinity);
   readonly connection = {
     id: 1,
     peer: "127.0.0.1:5",
@@ -70,7 +69,14 @@ class Bench {
   }
 
   send(frame: Uint8Array) {
-    return this.#handler(frame.subarray(4), this.connection);
+    const bytes = frame.subarray(4);
+    const memory = { responses: this.pool } as ServerMemory;
+    const request = new ServerRequest(
+      { bytes, release() {} },
+      memory,
+      this.connection,
+    );
+    return this.#handler(bytes, this.connection, request);
   }
 
   /** Decodes a response, and checks the size and the correlation id. */

@@ -1,7 +1,7 @@
 // Encodes a response into a pooled buffer.
 
-import type { BufferPool } from "../../platform/rpc/buffer_pool.ts";
-import type { Reply } from "../../platform/rpc/server_connection.ts";
+import type { MemoryBudget } from "../../platform/rpc/memory_budget.ts";
+import type { Reply } from "../../platform/rpc/reply.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import { encodeResponseFrame } from "../../platform/wire/kafka/frames.ts";
 import type { MessageSchema } from "../../platform/wire/kafka/schema.ts";
@@ -28,7 +28,7 @@ export function encodeReply(
   api: ServedApi,
   response: unknown,
   watch: RequestWatch,
-  pool: BufferPool,
+  pool: MemoryBudget,
   taken?: Uint8Array,
 ): Reply {
   const { key, response: schema, minVersion, maxVersion } = api;
@@ -68,11 +68,7 @@ export function encodeReply(
     };
   }
   // It was too small, and the writer has replaced it with one that counts too.
-  const sizeBytes = bytes.buffer.byteLength;
-  pool.lentBytes += sizeBytes;
-  const release = () => {
-    pool.lentBytes -= sizeBytes;
-    pool.give(buffer);
-  };
+  const release = pool.charge(bytes.buffer.byteLength);
+  pool.give(buffer);
   return { bytes, leftOut, watch, release };
 }

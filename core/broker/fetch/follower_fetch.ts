@@ -117,7 +117,7 @@ class FollowerFetch {
 
   respond(): Response | Promise<Response> {
     if (this.#look() || this.#request.maxWaitMs <= 0) return this.#respond();
-    const { connection, broker: { purgatory } } = this.#context;
+    const { connection, resources, broker: { purgatory } } = this.#context;
     const { maxWaitMs } = this.#request;
     return new Promise((done, reject) => {
       const finish = () => {
@@ -127,7 +127,7 @@ class FollowerFetch {
           reject(error);
         }
       };
-      purgatory.add(
+      const wait = purgatory.add(
         {
           wake: () => {
             if (!connection.isOpen) this.#caughtUp = [];
@@ -143,6 +143,7 @@ class FollowerFetch {
         [this.#open.waiting],
         this.#hurry() ? Math.min(maxWaitMs, HURRIED_MS) : maxWaitMs,
       );
+      resources?.onCancel(() => wait.wake());
     });
   }
 

@@ -216,7 +216,7 @@ class Fetch {
 
   /** Responds when there is enough data, or the time is up. */
   wait(): Promise<Response> {
-    const { broker, connection } = this.#context;
+    const { broker, resources } = this.#context;
     const { session } = this.#plan;
     const lists = session === null ? [] : [session.waiting];
     for (const { partition } of session === null ? this.#found : []) {
@@ -230,10 +230,10 @@ class Fetch {
           reject(error);
         }
       };
-      broker.purgatory.add(
+      const wait = broker.purgatory.add(
         {
           wake: () => {
-            if (connection.isOpen && !this.isReady()) return false;
+            if (!this.isReady()) return false;
             finish();
             return true;
           },
@@ -245,6 +245,7 @@ class Fetch {
         lists,
         this.#request.maxWaitMs,
       );
+      resources?.onPollEnd(() => wait.expire());
     });
   }
 
@@ -265,22 +266,17 @@ class Fetch {
       this.#found,
       context.connection.sendsFiles,
     );
-    const granted = sizeBytes === 0
-      ? undefined
-      : context.connection.takeResponseBuffer?.(sizeBytes);
-    if (!(granted instanceof Promise)) {
-      if (granted !== undefined) context.responseBuffer = granted;
-      return this.#respondWithinQuota();
-    }
+    const reserved = sizeBytes === 0 ||
+      context.resources?.reserveResponse(sizeBytes);
+    if (!(reserved instanceof Promise)) return this.#respondWithinQuota();
     // The logs may change meanwhile, so they are read again.
     this.#maxBytes = Math.min(
       this.#maxBytes,
       sum(this.#found.map(({ read }) => read.logBytes)),
     );
     this.#found = [];
-    return granted.then((buffer) => {
-      if (buffer === null) return this.#emptyResponse(0);
-      context.responseBuffer = buffer;
+    return reserved.then((isOpen) => {
+      if (!isOpen) return this.#emptyResponse(0);
       this.isReady();
       return this.#respondWithinQuota();
     });

@@ -112,6 +112,7 @@ interface PartitionResult {
 export const produce = serve(produceRequest, produceResponse, {
   versions: [0, 13],
   letsNextStart: true,
+  borrowsFrame: true,
   requires: "each",
   handle: (request, context: HandlerContext<Uses>) => {
     dropDuplicatePartitions(request);
@@ -199,6 +200,7 @@ function respondByAcks(
   context: HandlerContext<Uses>,
   results: readonly PartitionResult[],
 ): Response | null | Promise<Response | null> {
+  context.resources?.releaseFrame();
   if (request.acks === ACKS_NONE) return endWithoutResponse(results);
   return request.acks === ACKS_ALL
     ? respondWhenReplicated(request, context, results)
@@ -227,6 +229,7 @@ function respondWhenReplicated(
     wait.add(partition, appended, result);
   }
   if (wait === null) return respond(context, results);
+  context.resources?.onCancel(() => wait.expire());
   return new Promise<void>((done) => wait.start(done))
     .then(() => respond(context, results));
 }

@@ -25,8 +25,8 @@ import {
   type Outcome,
   PendingReply,
   type Reply,
-  type ServerConnection,
-} from "../../platform/rpc/server_connection.ts";
+} from "../../platform/rpc/reply.ts";
+import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import { encodeResponseFrame } from "../../platform/wire/kafka/frames.ts";
@@ -92,7 +92,13 @@ export class ControllerListeners {
       host,
       limits: new BrokerLimits(this.configuration),
       counts: metrics,
-      handler: (frame, connection) => this.#serve(frame, connection),
+      handler: (frame, connection, request) => {
+        // Any request may wait here, for the quorum or for a broker.
+        const copy = frame.slice();
+        request.decodedBytes = copy.length;
+        request.releaseFrame();
+        return this.#serve(copy, connection);
+      },
       logger: (line) =>
         logger(`Controller listener: ${line}`, { level: "warn" }),
       onFatal: options.onFatal,

@@ -21,10 +21,8 @@ import { sharedFiles } from "../../log/segment/open_files.ts";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { ServerLog } from "../../platform/monitor/server_log.ts";
 import { RpcServer } from "../../platform/rpc/server.ts";
-import {
-  type FrameHandler,
-  PendingReply,
-} from "../../platform/rpc/server_connection.ts";
+import { PendingReply } from "../../platform/rpc/reply.ts";
+import type { FrameHandler } from "../../platform/rpc/server_connection.ts";
 import { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
 import { ClusterClock } from "../../replication/replicas/cluster_clock.ts";
 import { ClientStrain } from "../common/client_strain.ts";
@@ -83,9 +81,7 @@ export class BrokerInstance {
     this.monitoring = new Monitoring({
       program: given.program ?? null,
       connections: () => this.rpcServer.connections,
-      bufferedBytes: () =>
-        this.rpcServer.requestMemory.lentBytes +
-        this.rpcServer.responseMemory.lentBytes,
+      memory: () => this.rpcServer.memory,
       strain,
     });
     const logger = this.loggerOf("server");
@@ -141,7 +137,7 @@ export class BrokerInstance {
       counts: this.metrics,
       reserveCount: RESERVED_CONNECTIONS,
       onStrain: (resource, what) => strain.sample(resource, what),
-      handler: (frame, connection) => this.#serve(frame, connection),
+      handler: this.#serve,
       logger: this.loggerOf("network"),
       onFatal: (error) => this.fail("an internal error", error),
     });
@@ -228,14 +224,16 @@ export class BrokerInstance {
     this.#resolveFailed(asError(error));
   }
 
-  #serve(frame: Uint8Array, connection: Parameters<FrameHandler>[1]) {
-    if (this.#handler !== null) return this.#handler(frame, connection);
+  readonly #serve: FrameHandler = (frame, connection, request) => {
+    if (this.#handler !== null) {
+      return this.#handler(frame, connection, request);
+    }
     const reply = this.#serving.then(() => {
-      const outcome = this.#handler!(frame, connection);
+      const outcome = this.#handler!(frame, connection, request);
       return outcome instanceof PendingReply ? outcome.respond() : outcome;
     });
     return new PendingReply(reply, false);
-  }
+  };
 }
 
 export function asError(error: unknown): Error {

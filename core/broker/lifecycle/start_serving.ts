@@ -107,7 +107,7 @@ export function startServing(
     apis,
     logins,
     certificates: instance.listenerTls,
-    pool: () => instance.rpcServer.responseMemory,
+    pool: () => instance.rpcServer.memory.responses,
   });
   instance.http.serve(served);
   instance.serveWith(handler);
@@ -124,8 +124,7 @@ function startMemoryRelease(instance: BrokerInstance): void {
     limitBytes: instance.configuration.budgets.limitBytes,
     connectionCount: () => rpcServer.connectionCount,
     release: () => {
-      rpcServer.requestMemory.clear();
-      rpcServer.responseMemory.clear();
+      rpcServer.memory.clear();
       program.vitals.memory.release();
     },
   }));

@@ -55,7 +55,7 @@ function loopRows(
       ),
     ...new Rows("kafka.network:type=SocketServer", only(null)).gauges({
       double: { NetworkProcessorAvgIdlePercent: idleShare },
-      long: { MemoryPoolUsed: parts.bufferedBytes },
+      long: { MemoryPoolUsed: () => parts.memory().bufferedBytes },
     }),
     ...new Rows(
       "kafka.network:type=Processor",

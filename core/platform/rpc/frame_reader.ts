@@ -7,10 +7,10 @@
 //
 // Bytes are read straight into the buffer that the frames are views of, so the only
 // copy is the one from the socket; a partial frame at the end of a full buffer moves
-// once. An idle connection holds at most `IDLE_BYTES`; one that fills it gets a larger
-// buffer, from the pool. A frame's declared size alone gets no memory: the buffer grows
-// with the bytes that have arrived. When memory is short, partial frames could hold all of
-// it, so the caller then waits for a buffer for the whole frame (`adopt`).
+// once. A connection starts with `IDLE_BYTES`. If it fills them, it gets a larger buffer
+// from the pool, and keeps that between frames unless memory is scarce or its reads stay
+// small. A frame's declared size alone gets no memory: the buffer grows with the bytes that
+// have arrived, unless the caller provides one for the whole frame (`adopt`).
 //
 // Source: Kafka protocol guide, "Protocol Primitive Types" and "Common Request
 // and Response Structure".
@@ -122,29 +122,41 @@ export class FrameReader {
     return capacity > IDLE_BYTES && this.#mustReplace(capacity) ? capacity : 0;
   }
 
-  /**
-   * Continues without the pool, if the partial frame is small enough.
-   *
-   * @returns 0, or else the size of the buffer that `adopt` needs.
-   */
-  shrink(): number {
-    const frameBytes = this.#frameBytes();
-    if (frameBytes > IDLE_BYTES) return frameBytes;
-    this.#replaceChunk(IDLE_BYTES);
-    return 0;
+  /** The pool of the current buffer. */
+  get pool(): BufferPool | null {
+    return this.#chunk.pool;
   }
 
-  /** Continues the partial frame in a buffer of the pool, which goes back with that frame. */
-  adopt(buffer: Uint8Array): void {
-    assert(buffer.length >= this.#frameBytes(), "The frame does not fit");
-    this.#moveTo(new Chunk(buffer, this.#pool));
+  /** What `pooledBytes` would be after `trim`. */
+  get trimmedBytes(): number {
+    const heldBytes = this.#end - this.#start;
+    if (heldBytes <= IDLE_BYTES) return 0;
+    return this.#chunk.frames > 0 ? this.pooledBytes : sizeClass(heldBytes);
+  }
+
+  /** Keeps no more memory than the unread bytes need. No read may be in progress. */
+  trim(): void {
+    const { trimmedBytes } = this;
+    if (trimmedBytes < this.pooledBytes) this.#replaceChunk(trimmedBytes);
+  }
+
+  /** Continues a frame of at most `IDLE_BYTES` without the pool. */
+  shrink(): void {
+    assert(this.frameBytes <= IDLE_BYTES, "The frame does not fit");
+    this.#replaceChunk(IDLE_BYTES);
+  }
+
+  /** Continues the partial frame in a buffer that goes back to `pool` with that frame. */
+  adopt(buffer: Uint8Array, pool: BufferPool): void {
+    assert(buffer.length >= this.frameBytes, "The frame does not fit");
+    this.#moveTo(new Chunk(buffer, pool));
     this.#isAdopted = true;
   }
 
   /** The space for the next bytes of the stream; never empty. Valid until `received`. */
   freeSpace(): Uint8Array {
     if (this.#isAdopted) {
-      return this.#chunk.buffer.subarray(this.#end, this.#frameBytes());
+      return this.#chunk.buffer.subarray(this.#end, this.frameBytes);
     }
     const capacity = this.#nextCapacity();
     const { buffer, frames } = this.#chunk;
@@ -244,7 +256,7 @@ export class FrameReader {
     const wantedBytes = this.#wantsMore && !isScarce
       ? Math.min(Math.max(TRUSTED_BYTES, length * 4), this.#busyBytes)
       : length;
-    const frameBytes = this.#frameBytes();
+    const frameBytes = this.frameBytes;
     if (frameBytes <= wantedBytes) return wantedBytes;
     if (heldBytes < length && this.#chunk.frames === 0) {
       return length; // No more memory before the buffer is full.
@@ -255,7 +267,7 @@ export class FrameReader {
   }
 
   /** The full size of the partial frame, or the bytes needed to read its size. */
-  #frameBytes(): number {
+  get frameBytes(): number {
     return this.#end - this.#start < 4
       ? 4
       : 4 + readSize(this.#chunk.buffer, this.#start);
@@ -264,7 +276,7 @@ export class FrameReader {
   /** True if the partial frame does not fit at its current position. */
   #mustMove(): boolean {
     const { length } = this.#chunk.buffer;
-    const frameBytes = this.#frameBytes();
+    const frameBytes = this.frameBytes;
     return this.#end === length ||
       (!this.isInsideFrame && this.#end * 2 > length) ||
       (frameBytes <= length && this.#start + frameBytes > length);

@@ -9,7 +9,7 @@ import { FairQueue } from "../base/fair_queue.ts";
 import { KIB, MIB } from "../base/units.ts";
 import { BufferPool, sizeClass } from "./buffer_pool.ts";
 
-const SMALL_BYTES = 128 * KIB;
+export const SMALL_BYTES = 128 * KIB;
 /** The part of the budget that larger buffers may fill. */
 const LARGE_SHARE = 7 / 8;
 /** The size of the reserve, in relation to the budget. */
@@ -21,6 +21,8 @@ export interface MemoryWait {
   readonly sizeBytes: number;
   /** `null` if it was canceled first. Otherwise the caller must give the buffer back. */
   readonly buffer: Promise<Uint8Array | null>;
+  /** By the clock of `tick`. */
+  waitedMs(): number;
   cancel(): void;
 }
 
@@ -35,8 +37,9 @@ interface Waiter {
 export class MemoryBudget extends BufferPool {
   readonly maxBytes: number;
   waitingCount = 0;
-  /** For how many calls of `tick` in a row there have been waiters, and none got its buffer. */
-  stuckTickCount = 0;
+  /** For how long there have been waiters, and none has got its buffer. */
+  stalledMs = 0;
+  #nowMs = 0;
   /** By the logarithm of the size. */
   readonly #queues = Array.from({ length: 32 }, () => new FairQueue<Waiter>());
   /** The waiters that may use the reserve. They are in `#queues` too. */
@@ -78,15 +81,28 @@ export class MemoryBudget extends BufferPool {
     this.#queues[32 - Math.clz32(sizeBytes - 1)].push(waiter);
     if (usesReserve) this.#reserved.push(waiter);
     this.waitingCount++;
+    const beganMs = this.#nowMs;
     return {
       sizeBytes,
       buffer: promise,
+      waitedMs: () => this.#nowMs - beganMs,
       cancel: () => this.#end(waiter, null),
     };
   }
 
-  tick(): void {
-    this.stuckTickCount = this.waitingCount > 0 ? this.stuckTickCount + 1 : 0;
+  /** Advances its clock, which therefore stands still while the process is stalled. */
+  tick(elapsedMs: number): void {
+    this.#nowMs += elapsedMs;
+    this.stalledMs = this.waitingCount > 0 ? this.stalledMs + elapsedMs : 0;
+  }
+
+  /** Counts memory that is not the pool's against the limit. @returns The function that ends this. */
+  charge(sizeBytes: number): () => void {
+    this.lentBytes += sizeBytes;
+    return () => {
+      this.lentBytes -= sizeBytes;
+      if (this.waitingCount > 0) this.#grant();
+    };
   }
 
   override give(buffer: Uint8Array): void {
@@ -121,7 +137,7 @@ export class MemoryBudget extends BufferPool {
 
   #end(waiter: Waiter, buffer: Uint8Array | null): void {
     if (waiter.resolve === null) return;
-    if (buffer !== null) this.stuckTickCount = 0;
+    if (buffer !== null) this.stalledMs = 0;
     waiter.resolve(buffer);
     waiter.resolve = null;
     if (--this.waitingCount > 0) return;

@@ -8,14 +8,14 @@ import type { TlsListening, TlsServer, TlsThreading } from "../host/tls/tls.ts";
 import { Turn } from "../host/turns.ts";
 import { KIB, SECOND_MS } from "../base/units.ts";
 import { ConnectionReserve, type ReservedPlace } from "./connection_reserve.ts";
-import { MemoryBudget } from "./memory_budget.ts";
+import { type MemoryLimits, ServerMemory } from "./server_memory.ts";
+import type { ConnectionLimits } from "./server_shared.ts";
 import { ResponseBatch } from "./response_batch.ts";
 import {
-  type ConnectionLimits,
+  type ConnectionServer,
   type FrameHandler,
   hostOf,
   ServerConnection,
-  type ServerShared,
 } from "./server_connection.ts";
 import { ConnectionTurns } from "./connection_turns.ts";
 import { INFO, type Logger } from "../base/logger.ts";
@@ -29,7 +29,7 @@ export interface ListenerLimits {
 }
 
 /** All but the memory limits and the reserve may change while the server runs. */
-export interface ServerLimits extends ConnectionLimits {
+export interface ServerLimits extends ConnectionLimits, MemoryLimits {
   readonly connectionsMax: number;
   /** The same for the connections of all TLS listeners. */
   readonly tlsConnectionsMax: number;
@@ -43,12 +43,6 @@ export interface ServerLimits extends ConnectionLimits {
    * long the connection waits before it is closed.
    */
   newConnectionWaitMs(host: string): number;
-  /** The total memory that in-flight requests may hold before reading pauses. */
-  readonly memoryMaxBytes: number;
-  /** The same for those of connections that have not authenticated yet. */
-  readonly strangerMemoryMaxBytes: number;
-  /** The total memory for responses that sockets have not taken. */
-  readonly responseMemoryMaxBytes: number;
 }
 
 /** The server's counters, which its owner exposes. */
@@ -72,7 +66,7 @@ export interface ServerOptions {
   readonly reserveCount?: number;
   /** Called, possibly often, while clients are rejected or wait. */
   readonly onStrain?: (
-    resource: "memory" | "connections",
+    resource: "memory" | "memory-waits" | "connections",
     what: string,
   ) => void;
   /** Called when a handler fails in a way that it must not. */
@@ -81,6 +75,8 @@ export interface ServerOptions {
 
 const RESPONSE_BUDGET_MIN_BYTES = 64 * KIB;
 const CHECK_INTERVAL_MS = SECOND_MS;
+/** A wait for memory from which on a client may run into its timeouts. */
+export const LONG_MEMORY_WAIT_MS = 5 * SECOND_MS;
 
 /** The maximum of concurrent TLS handshakes: each holds about 60 kB, and any peer can start one. */
 const HANDSHAKES_MAX = 2000;
@@ -96,12 +92,10 @@ export interface ListenOptions {
 
 /** Accepts connections and serves requests on any number of listeners. */
 export class RpcServer {
-  /** The pool from which handlers take the buffers for their responses. */
-  readonly responseMemory: MemoryBudget;
-  readonly requestMemory: MemoryBudget;
+  readonly memory: ServerMemory;
   readonly #reserve: ConnectionReserve;
   readonly #options: ServerOptions;
-  readonly #shared: ServerShared;
+  readonly #shared: ConnectionServer;
   readonly #connections = new Set<ServerConnection>();
   readonly #countByHost = new Map<string, number>();
   readonly #listeners: { close(): void }[] = [];
@@ -125,14 +119,11 @@ export class RpcServer {
   constructor(options: ServerOptions) {
     this.#options = options;
     const { host, limits, counts } = options;
-    this.requestMemory = new MemoryBudget(limits.memoryMaxBytes);
-    this.responseMemory = new MemoryBudget(limits.responseMemoryMaxBytes);
+    this.memory = new ServerMemory(limits);
     this.#reserve = new ConnectionReserve(options.reserveCount ?? 0);
     this.#shared = {
-      requestMemory: this.requestMemory,
-      responseMemory: this.responseMemory,
-      strangerMemory: new MemoryBudget(limits.strangerMemoryMaxBytes),
-      pendingCount: 0,
+      memory: this.memory,
+      handler: options.handler,
       claimPlace: (connection) => this.#claimPlace(connection),
       limits,
       responses: new ResponseBatch(),
@@ -159,8 +150,8 @@ export class RpcServer {
    * nothing gets through.
    */
   get responseBudgetBytes(): number {
-    const leftBytes = this.responseMemory.maxBytes -
-      this.responseMemory.lentBytes;
+    const { maxBytes, lentBytes } = this.memory.responses;
+    const leftBytes = maxBytes - lentBytes;
     return Math.max(RESPONSE_BUDGET_MIN_BYTES, Math.floor(leftBytes / 4));
   }
 
@@ -257,13 +248,12 @@ export class RpcServer {
     listener: { readonly listenerName: string; readonly mustLogIn: boolean },
     io: Connection,
   ): void {
-    const { limits, counts, handler } = this.#options;
+    const { limits, counts } = this.#options;
     counts.connectionsAccepted++;
     const connection = new ServerConnection(
       { id: ++this.#lastConnectionId, ...listener },
       io,
       this.#shared,
-      handler,
     );
     if (this.#isClosing) return io.close();
     const reason = this.#whyFull(connection.listenerName, connection.peerHost);
@@ -456,14 +446,21 @@ export class RpcServer {
 
   /** A short wait is ordinary backpressure. */
   #checkMemory(): void {
-    this.requestMemory.tick();
-    this.responseMemory.tick();
-    const hasWaiters =
-      this.requestMemory.waitingCount + this.responseMemory.waitingCount > 0;
+    this.memory.tick(CHECK_INTERVAL_MS);
+    const { requests, slowRequests, responses } = this.memory;
+    const hasWaiters = requests.waitingCount + responses.waitingCount > 0;
     if (hasWaiters && this.#hadWaiters) {
       this.#options.onStrain?.("memory", "requests wait for memory");
     }
     this.#hadWaiters = hasWaiters;
+    if (hasWaiters || slowRequests.waitingCount > 0) {
+      this.#options.onStrain?.(
+        "memory-waits",
+        `connections have waited ${
+          LONG_MEMORY_WAIT_MS / SECOND_MS
+        } s or longer for memory`,
+      );
+    }
   }
 
   #scheduleCheck(): void {
@@ -473,7 +470,9 @@ export class RpcServer {
         this.#stopChecking = null;
         const nowMs = this.#shared.nowMs();
         this.#checkMemory();
-        for (const connection of this.#connections) connection.checkIdle(nowMs);
+        for (const connection of this.#connections) {
+          connection.checkTimeouts(nowMs);
+        }
         if (this.#connections.size > 0) this.#scheduleCheck();
       },
     );

@@ -4,11 +4,8 @@ import { denoHost } from "../host/deno_host.ts";
 import { type Connection, type Host, sleep } from "../host/host.ts";
 import { FrameError } from "./frame_reader.ts";
 import { RpcServer, type ServerCounts, type ServerLimits } from "./server.ts";
-import {
-  type FrameHandler,
-  PendingReply,
-  type Reply,
-} from "./server_connection.ts";
+import { PendingReply, type Reply } from "./reply.ts";
+import type { FrameHandler } from "./server_connection.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { waitUntil } from "../../testing/wait_until.ts";
 
@@ -32,6 +29,7 @@ const LIMITS: ServerLimits = {
     isPreferred: false,
   }),
   memoryMaxBytes: 64 * MIB,
+  waitingMemoryMaxBytes: 64 * MIB,
   responseMemoryMaxBytes: 64 * MIB,
   tlsConnectionsMax: Infinity,
 };
@@ -291,7 +289,7 @@ Deno.test("RpcServer reads frames one at a time when memory is short", async () 
   deepStrictEqual(replies, [0, 1, 2, 3, 4, 5].map((i) => [i, i, i]));
   clients.forEach((io) => io.close());
   await server.close(1000);
-  strictEqual(server.requestMemory.lentBytes, 0);
+  strictEqual(server.memory.bufferedBytes, 0);
   deepStrictEqual(lines, []);
 });
 

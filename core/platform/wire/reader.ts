@@ -54,6 +54,10 @@ export class Reader {
   position: number;
   /** One past the last byte that may be read. */
   readonly end: number;
+  /** Makes `view` return copies, so that nothing that is decoded refers to the frame. */
+  copiesViews = false;
+  /** The elements of the arrays so far, except those of numbers. */
+  elementCount = 0;
   #elementsLeft: number;
   #numbersLeft: number;
   readonly #allowMore: AllowMore | undefined;
@@ -144,7 +148,9 @@ export class Reader {
   /** The next `size` bytes as a view of the frame: copy what must outlive it. */
   view(size: number): Uint8Array {
     const at = this.#advance(size);
-    return this.bytes.subarray(at, at + size);
+    return this.copiesViews
+      ? this.bytes.slice(at, at + size)
+      : this.bytes.subarray(at, at + size);
   }
 
   skip(size: number): void {
@@ -178,6 +184,7 @@ export class Reader {
         this.position,
       );
     }
+    this.elementCount += count;
     this.#elementsLeft -= count;
     if (this.#elementsLeft >= 0) return;
     this.#elementsLeft += this.#allowMore?.("elements") ?? 0;

@@ -136,13 +136,13 @@ export class Purgatory {
    * Lets `waiter` wait for a wake of any of `lists`.
    *
    * @param delayMs The timeout; the waiter expires at most one tick after it.
-   * @returns A way to wake this waiter alone.
+   * @returns A way to wake or expire this waiter alone.
    */
   add(
     waiter: Waiter,
     lists: readonly WaitList[],
     delayMs: number,
-  ): { wake(): void } {
+  ): { wake(): void; expire(): void } {
     const tick = Math.ceil((this.#clock.monotonicMs() + delayMs) / TICK_MS);
     let bucket = this.#buckets.get(tick);
     if (bucket === undefined) this.#buckets.set(tick, bucket = new Set());

@@ -9,11 +9,11 @@ import {
   fetchRequest,
   fetchResponse,
 } from "../../platform/wire/kafka/messages/fetch.ts";
+import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import {
   batchOf,
   PRODUCE,
   type TestClient,
-  until,
 } from "../fixtures/broker_fixture.ts";
 import { type BrokerWorld, withBrokers } from "../fixtures/broker_world.ts";
 import type { SimRandom } from "../sim/random.ts";
@@ -22,16 +22,6 @@ import { check, type Scenario } from "./scenario.ts";
 /** The smallest buffer. A small response takes one without waiting. */
 const RESPONSE_BYTES = 4 * KIB;
 const REQUEST_COUNT = 2;
-const FETCH = {
-  replicaId: -1,
-  maxWaitMs: 5000,
-  minBytes: 1,
-  maxBytes: 50 * MIB,
-  topics: [{
-    topic: "t",
-    partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 50 * MIB }],
-  }],
-};
 
 export const memoryScenario: Scenario = {
   name: "memory",
@@ -91,7 +81,7 @@ async function runLoad(
   };
   const consume = (isFrozen: boolean) => async (client: TestClient) => {
     for (let i = 0; i < REQUEST_COUNT; i++) {
-      await client.send(fetchRequest, 11, FETCH);
+      await client.send(fetchRequest, 11, fetchOf("t", 0));
     }
     for (let id = 1; id <= REQUEST_COUNT && !isFrozen; id++) {
       const { responses } = await client.respond(fetchResponse, 11, id);
@@ -123,7 +113,7 @@ async function runLoad(
   const watch = async () => {
     while (isRunning) {
       const [buffered, queued] = [
-        parts.bufferedBytes(),
+        parts.memory().bufferedBytes,
         log.writer?.queuedBytes ?? 0,
       ];
       check(
@@ -147,10 +137,50 @@ async function runLoad(
   };
   await Promise.all([watch(), run().finally(() => isRunning = false)]);
   for (const { io } of clients) io.close();
-  await until(host, () => parts.bufferedBytes() === 0);
+  await checkMemoryIsReturned(world);
 }
 
-function produceFrame(acks: number, sizeBytes: number): Uint8Array {
+/** Once its clients have disconnected, and its follower is cut off too, broker 1 must hold nothing. */
+export async function checkMemoryIsReturned(world: BrokerWorld): Promise<void> {
+  const { clock } = world.zk.host;
+  const { parts } = world.broker(1).broker.monitoring;
+  const memory = parts.memory();
+  const deadlineMs = clock.monotonicMs() + 30_000;
+  for (;;) {
+    const { bufferedBytes, setAsideBytes, waiting: { sizeBytes } } = memory;
+    if (bufferedBytes + setAsideBytes + sizeBytes === 0) return;
+    check(
+      clock.monotonicMs() < deadlineMs,
+      `${bufferedBytes} bytes are still buffered, ${setAsideBytes} set aside, and ${sizeBytes} waiting`,
+    );
+    for (const each of parts.connections()) {
+      if (each.role === "node") each.close();
+    }
+    await sleep(clock, 1);
+  }
+}
+
+export function fetchOf(
+  topic: string,
+  fetchOffset: number,
+): InferInput<typeof fetchRequest> {
+  return {
+    replicaId: -1,
+    maxWaitMs: 5000,
+    minBytes: 1,
+    maxBytes: 50 * MIB,
+    topics: [{
+      topic,
+      partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 50 * MIB }],
+    }],
+  };
+}
+
+export function produceFrame(
+  acks: number,
+  sizeBytes: number,
+  name = "t",
+): Uint8Array {
   const records = batchOf(["x".repeat(sizeBytes)]);
   return encodeRequestFrame(PRODUCE[0], {
     version: 9,
@@ -159,7 +189,7 @@ function produceFrame(acks: number, sizeBytes: number): Uint8Array {
     body: {
       acks,
       timeoutMs: 30_000,
-      topicData: [{ name: "t", partitionData: [{ index: 0, records }] }],
+      topicData: [{ name, partitionData: [{ index: 0, records }] }],
     },
   });
 }

@@ -4,8 +4,14 @@
 //   open ──reset arrives──▶ failed     unread bytes are lost
 //   open ──its process ends──▶ dead    its calls never complete
 
-import { type Connection, HostError } from "../../platform/host/host.ts";
+import { assert } from "../../platform/base/assert.ts";
+import {
+  type Connection,
+  HostError,
+  type PolledReads,
+} from "../../platform/host/host.ts";
 import { never, type SimLife } from "./process.ts";
+import { type SocketPaths, writePieces } from "./socket_paths.ts";
 import { type Segment, type SimLink, SimStream } from "./stream.ts";
 
 interface Reader {
@@ -21,6 +27,8 @@ export interface EndOptions {
   readonly peer: string;
   readonly local: string;
   readonly life: SimLife;
+  /** Only for the accepting end. */
+  readonly paths?: SocketPaths;
   /** The link for the direction that this end writes. */
   readonly link: SimLink;
   /** Whether the machine is up, so that it can respond for a dead process. */
@@ -31,6 +39,8 @@ export class SimConnection implements Connection {
   readonly peer: string;
   readonly local: string;
   readonly certificate = null;
+  readonly polled?: PolledReads;
+  readonly writePieces?: Connection["writePieces"];
   readonly node: string;
   readonly madeTo: string | null;
   readonly life: SimLife;
@@ -43,6 +53,7 @@ export class SimConnection implements Connection {
   #isOpen = true;
   #failure: HostError | null = null;
   #reader: Reader | null = null;
+  #onReadable: (() => void) | null = null;
   #rejectWrite: ((error: HostError) => void) | null = null;
 
   constructor(options: EndOptions) {
@@ -56,6 +67,22 @@ export class SimConnection implements Connection {
       options.link,
       (segment) => this.#other?.receive(segment),
     );
+    const { isPolling, files } = options.paths ?? {};
+    if (files) this.writePieces = (pieces) => writePieces(this, files, pieces);
+    if (!isPolling) return;
+    this.polled = {
+      whenReadable: (run) => {
+        assert(
+          (this.#reader ?? this.#onReadable) === null,
+          "A socket has one wait at a time",
+        );
+        if (!this.isLive || !isPolling()) return false;
+        this.#onReadable = run;
+        this.#feedReader();
+        return true;
+      },
+      readNow: (target) => this.isLive ? this.#take(target) : 0,
+    };
   }
 
   static join(a: SimConnection, b: SimConnection): void {
@@ -112,6 +139,7 @@ export class SimConnection implements Connection {
     this.#isOpen = false;
     this.#rejectWrite?.(this.#closed("write to"));
     this.#rejectWrite = null;
+    this.#endPolledWait();
     this.#reader?.resolve(null);
     this.#reader = null;
     if (this.#failure !== null) return;
@@ -144,6 +172,7 @@ export class SimConnection implements Connection {
       kind,
       `Cannot go on with ${this.peer}: ${reason}`,
     );
+    this.#endPolledWait();
     this.#reader?.reject(this.#failure);
     this.#rejectWrite?.(this.#failure);
     this.#reader = null;
@@ -161,13 +190,26 @@ export class SimConnection implements Connection {
   }
 
   #feedReader(): void {
+    if (this.#arrived.length === 0 && !this.#hasEnded) return;
+    this.#endPolledWait();
     const reader = this.#reader;
-    if (reader === null) return;
+    this.#reader = null;
+    reader?.resolve(this.#take(reader.target) || null);
+  }
+
+  #endPolledWait(): void {
+    if (this.#onReadable !== null) {
+      void Promise.resolve().then(this.#onReadable);
+    }
+    this.#onReadable = null;
+  }
+
+  #take(target: Uint8Array): number {
     let count = 0;
-    while (this.#arrived.length > 0 && count < reader.target.length) {
+    while (this.#arrived.length > 0 && count < target.length) {
       const [first] = this.#arrived;
-      const part = first.subarray(0, reader.target.length - count);
-      reader.target.set(part, count);
+      const part = first.subarray(0, target.length - count);
+      target.set(part, count);
       count += part.length;
       if (part.length < first.length) {
         this.#arrived[0] = first.subarray(part.length);
@@ -175,10 +217,8 @@ export class SimConnection implements Connection {
         this.#arrived.shift();
       }
     }
-    if (count === 0 && !this.#hasEnded) return;
-    this.#reader = null;
-    reader.resolve(count === 0 ? null : count);
     if (count > 0) this.#other?.outgoing.taken(count);
+    return count;
   }
 
   #closed(action: string): HostError {

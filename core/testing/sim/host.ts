@@ -18,6 +18,7 @@ import { SimLoop } from "./loop.ts";
 import { SimNet, type SimNetOptions } from "./net.ts";
 import { SimRandom } from "./random.ts";
 import { usesWorkers } from "../../platform/host/deno/worker.ts";
+import { chooseSocketPaths, type SocketPaths } from "./socket_paths.ts";
 import { type SimThreadOptions, SimThreads } from "./threads.ts";
 
 export interface SimHostOptions {
@@ -49,6 +50,7 @@ export class SimHost {
   readonly clock: SimClock;
   readonly #random: SimRandom;
   readonly #newThreads: () => SimThreads;
+  readonly #socketPaths: SocketPaths;
   #life = new SimLife();
   #host: Host | null = null;
   #crashed = Promise.withResolvers<void>();
@@ -74,6 +76,10 @@ export class SimHost {
       },
       options.disk,
     );
+    this.#socketPaths = chooseSocketPaths(
+      new SimRandom(seed + 2).fork(),
+      this.disk.tree,
+    );
     const threadRandom = random.fork();
     this.#newThreads = () =>
       new SimThreads(
@@ -88,7 +94,7 @@ export class SimHost {
     return this.#host ??= {
       clock: this.clock.during(this.#life),
       disk: this.disk.mount(),
-      net: this.net.node(this.name, this.#life),
+      net: this.net.node(this.name, this.#life, this.#socketPaths),
       threads: usesWorkers() ? this.#newThreads() : undefined,
       random: () => this.#random.next(),
       randomBytes: (count) => this.#random.bytes(count),

@@ -16,6 +16,7 @@ import { SimConnection } from "./connection.ts";
 import { never, SimCrash, type SimLife } from "./process.ts";
 import type { SimLoop } from "./loop.ts";
 import type { SimRandom } from "./random.ts";
+import type { SocketPaths } from "./socket_paths.ts";
 import type { SimLink } from "./stream.ts";
 
 export interface SimNetOptions {
@@ -38,6 +39,7 @@ interface Listening {
   readonly node: string;
   readonly host: string;
   readonly life: SimLife;
+  readonly paths: SocketPaths;
   readonly accept: (connection: Connection) => void;
 }
 
@@ -85,13 +87,16 @@ export class SimNet {
   }
 
   /** The network for one run of a node's process. */
-  node(name: string, life: SimLife): Net {
+  node(name: string, life: SimLife, paths: SocketPaths): Net {
     return {
       ownName: () => Promise.resolve(name),
       addressesOf: (host) =>
         Promise.resolve(this.sharedNames.get(host) ?? [host]),
       listen: (address, accept) =>
-        this.#listen({ node: name, host: address.host, life, accept }, address),
+        this.#listen(
+          { node: name, host: address.host, life, paths, accept },
+          address,
+        ),
       connect: (address, options) =>
         this.#connect({ node: name, life, address, ...options }),
     };
@@ -290,6 +295,7 @@ export class SimNet {
       peer: clientAddress,
       local: serverAddress,
       life: listening.life,
+      paths: listening.paths,
       link: this.#link(target, node, route),
       isNodeUp: () => this.#isUp(target),
     });

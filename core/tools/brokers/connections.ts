@@ -43,16 +43,19 @@ export function rejectsClients({ resource, ageMs }: Strain): boolean {
   return resource === "connections" && ageMs < MINUTE_MS;
 }
 
-/** One line for each broker that reports being at a connection limit. */
+function stallsClients({ resource, ageMs }: Strain): boolean {
+  return resource === "memory-waits" && ageMs < MINUTE_MS;
+}
+
+/** One line for each broker that is at a connection limit, or whose clients wait long for memory. */
 export async function fullBrokers(
   cluster: Cluster,
   brokers: Iterable<number>,
 ): Promise<string[]> {
   const lines = await Promise.all(Array.from(brokers, async (id) => {
     const strains = await strainsOf(cluster, id).catch(() => []);
-    return strains.filter(rejectsClients).map((each) =>
-      `${describeStrain(id, each)}: ${each.remedy}`
-    );
+    return strains.filter((each) => rejectsClients(each) || stallsClients(each))
+      .map((each) => `${describeStrain(id, each)}: ${each.remedy}`);
   }));
   return lines.flat();
 }

@@ -54,7 +54,11 @@ export async function errorResponse(
   { topic, when }: FaultRule,
   failure: Failure,
 ): Promise<unknown> {
-  const { name, api, context } = call;
+  const { name, api } = call;
+  // `failure` reads the records after the handler, which must therefore keep the frame.
+  const context = api.borrowsFrame
+    ? { ...call.context, resources: undefined }
+    : call.context;
   const request = call.request as Message;
   if (!(name in TOPIC_LISTS)) {
     if (when === "after") await api.handle(request, context);

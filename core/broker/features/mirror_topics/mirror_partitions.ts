@@ -20,6 +20,7 @@ export const mirrorPartitions = serve(
   {
     versions: [0, 0],
     requires: "each",
+    borrowsFrame: true,
     handle: async (request, context: HandlerContext<Uses>) => {
       const { serveMirror } = loaded ??= await import(
         "./mirrored_partition.ts"
@@ -40,6 +41,8 @@ export const mirrorPartitions = serve(
           }
         })),
       }));
+      // `serveMirror` appends before its first wait.
+      context.resources?.releaseFrame();
       return { throttleTimeMs: 0, topics: await Promise.all(topics) };
     },
     failure: ({ errorCode, errorMessage }, request) =>

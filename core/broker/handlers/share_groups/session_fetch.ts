@@ -78,7 +78,8 @@ export class SessionFetch {
         }
         return true;
       };
-      this.#share.context.broker.purgatory.add(
+      const { broker, resources } = this.#share.context;
+      const wait = broker.purgatory.add(
         {
           wake: () => finish(false),
           expire: () => finish(true),
@@ -86,6 +87,7 @@ export class SessionFetch {
         lists,
         maxWaitMs,
       );
+      resources?.onPollEnd(() => wait.expire());
     });
   }
 

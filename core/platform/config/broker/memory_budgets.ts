@@ -23,8 +23,10 @@ const TLS_CONNECTION_BYTES = 80 * KIB;
 export interface MemoryBudgets {
   /** The broker's share of the node's limit; `Infinity` if that is unknown. */
   readonly limitBytes: number;
-  /** Requests, from their first bytes to their responses. */
+  /** Requests, from their first bytes until they are decoded or appended. */
   readonly requestBytes: number;
+  /** Decoded requests that wait for records, replicas or other clients. */
+  readonly waitingBytes: number;
   /** The largest request. One request at a time may exceed `requestBytes`. */
   readonly requestMaxBytes: number;
   /** The content of the one large compressed batch that is checked at a time. */
@@ -62,6 +64,7 @@ export function memoryBudgets(
   return {
     limitBytes,
     requestBytes: share(10, 256 * MIB),
+    waitingBytes: share(10, 256 * MIB),
     requestMaxBytes: ifSet(share(3)),
     decompressedBytes: ifSet(share(2)),
     responseBytes: share(10, 256 * MIB),
@@ -73,6 +76,22 @@ export function memoryBudgets(
     producerIdCount: ifSet(Math.floor(producerBytes / PRODUCER_ID_BYTES)),
     threadCount: Math.max(1, share(BYTES_PER_THREAD)),
   };
+}
+
+/** The log line that names a node's limit and its source. */
+export function describeMemoryLimit(
+  config: Pick<BrokerConfig, "memory.limit.bytes">,
+  systemBytes: number,
+): string {
+  const setBytes = config["memory.limit.bytes"];
+  const system = systemBytes === Infinity
+    ? "unknown"
+    : `${Math.floor(systemBytes / MIB)} MiB`;
+  return setBytes > 0
+    ? `The memory limit is ${
+      Math.floor(setBytes / MIB)
+    } MiB, from memory.limit.bytes; that of the cgroup or machine is ${system}`
+    : `The memory limit of the cgroup or machine is ${system}; memory.limit.bytes overrides it`;
 }
 
 /** The defaults that a budget lowers. */

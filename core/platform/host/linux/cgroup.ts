@@ -15,13 +15,22 @@ export function cgroupLimitBytes(read: (path: string) => string): number {
     ? ["cgroup", "memory.max", "memory.high"]
     : ["cgroup/memory", "memory.limit_in_bytes"];
   let limitBytes = Infinity;
+  const lowerTo = (text = "") => {
+    if (Number(text) > 0) limitBytes = Math.min(limitBytes, Number(text));
+  };
   let directory = "/sys/fs";
   for (const name of [root, ...own.split("/").filter(Boolean)]) {
     directory += `/${name}`;
     for (const file of files) {
-      const bytes = Number(read(`${directory}/${file}`));
-      if (bytes > 0) limitBytes = Math.min(limitBytes, bytes);
+      lowerTo(read(`${directory}/${file}`));
     }
+    if (v1 === undefined) continue;
+    // It includes the ancestors that a container cannot see.
+    lowerTo(
+      /^hierarchical_memory_limit (\d+)$/m.exec(
+        read(`${directory}/memory.stat`),
+      )?.[1],
+    );
   }
   return limitBytes;
 }

@@ -19,6 +19,15 @@ Deno.test("cgroupLimitBytes() takes the lowest limit on the path to the process'
   strictEqual(limitOf("", {}), Infinity);
 });
 
+Deno.test("cgroupLimitBytes() finds the limit of a hidden parent in version 1", () => {
+  const files = {
+    "memory/memory.limit_in_bytes": "9223372036854771712\n",
+    "memory/memory.stat":
+      "rss 1\nhierarchical_memory_limit 512\nhierarchical_memsw_limit 2\n",
+  };
+  strictEqual(limitOf("9:memory:/ecs/task/container\n", files), 512);
+});
+
 // The formats are those of the kernel's Documentation/admin-guide/cgroup-v2.rst.
 Deno.test("cgroupLimitBytes() reads the nested groups of version 2", () => {
   const pod = "kubepods.slice/kubepods-pod1.slice";

@@ -3,27 +3,27 @@
 //
 // Source: getsockname(2), getpeername(2), proc(5).
 
+import { addressBits } from "../../base/ip_network.ts";
 import { type Linux, linux } from "./libc.ts";
 
 const AF_INET = 2;
 const AF_INET6 = 10;
 
-/** The start of struct sockaddr: the family, then the port in network byte order. */
-const address = new DataView(new ArrayBuffer(4));
+/** struct sockaddr_in or sockaddr_in6. Only the family is in the machine's byte order. */
+const address = new DataView(new ArrayBuffer(28));
 const addressFamily = new Uint16Array(address.buffer);
 
-/** By family and ports, as of the last scan: many connections may time out together. */
+/** By both addresses, as of the last scan: many connections may time out together. */
 let seen = new Map<string, number>();
 
-/** @param peerPort 0 for a listener. */
+/** @param peer `null` for a listener. */
 export function findDescriptor(
   local: Deno.NetAddr,
-  peerPort: number,
+  peer: Deno.NetAddr | null,
 ): number | null {
   const system = linux();
   if (system === null) return null;
-  const family = local.hostname.includes(":") ? AF_INET6 : AF_INET;
-  const key = `${family} ${local.port} ${peerPort}`;
+  const key = `${textOf(local)} ${peer === null ? "" : textOf(peer)}`;
   if (keyOf(system, seen.get(key) ?? -1) !== key) {
     seen = new Map(
       openDescriptors().map((each) => [keyOf(system, each), each]),
@@ -32,13 +32,26 @@ export function findDescriptor(
   return seen.get(key) ?? null;
 }
 
+function textOf({ hostname, port }: Deno.NetAddr): string {
+  const bits = addressBits(hostname);
+  return `${bits?.size}/${bits?.value}/${port}`;
+}
+
 function keyOf(system: Linux, descriptor: number): string {
-  const portBy = (ask: Linux["getsockname"]) => {
-    const size = Uint32Array.of(address.byteLength);
-    return ask(descriptor, address, size) === 0 ? address.getUint16(2) : 0;
+  const textBy = (call: Linux["getsockname"]): string => {
+    if (call(descriptor, address, Uint32Array.of(address.byteLength)) !== 0) {
+      return "";
+    }
+    const port = address.getUint16(2);
+    if (addressFamily[0] === AF_INET) {
+      return `32/${address.getUint32(4)}/${port}`;
+    }
+    if (addressFamily[0] !== AF_INET6) return "";
+    return `128/${
+      address.getBigUint64(8) << 64n | address.getBigUint64(16)
+    }/${port}`;
   };
-  const ports = `${portBy(system.getsockname)} ${portBy(system.getpeername)}`;
-  return `${addressFamily[0]} ${ports}`;
+  return `${textBy(system.getsockname)} ${textBy(system.getpeername)}`;
 }
 
 function openDescriptors(): number[] {

@@ -13,7 +13,8 @@
 
 import type { FileRange } from "../../base/file_range.ts";
 import { KIB, MIB } from "../../base/units.ts";
-import { linux, openDescriptor } from "./libc.ts";
+import { hostError } from "../deno/error.ts";
+import { lastError, linux, openDescriptor } from "./libc.ts";
 import type { OffloadedWrites } from "./offloaded_write.ts";
 import { bringIn, isOnDeviceOnly } from "./page_cache.ts";
 import { isReadingCold, noteColdRead, prefetch } from "./prefetch.ts";
@@ -102,7 +103,7 @@ async function sendFile(
   const system = linux()!;
   const file = openDescriptor(system, path, "read");
   if (file < 0) {
-    throw new HostError("notFound", `Cannot open "${path}" to send`);
+    throw hostError(`open "${path}" to send`, lastError());
   }
   try {
     const end = position + sizeBytes;

@@ -55,7 +55,7 @@ function setOption(
   name: number,
   value: Int32Array<ArrayBuffer>,
 ): void {
-  const descriptor = findDescriptor(localAddr, remoteAddr.port);
+  const descriptor = findDescriptor(localAddr, remoteAddr);
   if (descriptor === null) return;
   linux()!.setsockopt(descriptor, SOL_SOCKET, name, value, value.byteLength);
 }
@@ -77,7 +77,7 @@ export function sendUnpaced(descriptor: number): void {
  */
 export function acceptUnpaced(addr: Deno.NetAddr): void {
   if (addr.hostname !== "::1" && !addr.hostname.startsWith("127.")) return;
-  const descriptor = findDescriptor(addr, 0);
+  const descriptor = findDescriptor(addr, null);
   if (descriptor !== null) sendUnpaced(descriptor);
 }
 

@@ -25,7 +25,7 @@ function testConnected(
 }
 
 const foundOf = ({ localAddr, remoteAddr }: Deno.TcpConn) =>
-  findDescriptor(localAddr, remoteAddr.port);
+  findDescriptor(localAddr, remoteAddr);
 
 function optionOf(socket: Deno.TcpConn, level: number, name: number) {
   const value = new ArrayBuffer(16);
@@ -35,12 +35,18 @@ function optionOf(socket: Deno.TcpConn, level: number, name: number) {
 }
 
 testConnected(
-  "a socket is found by its ports and its family",
+  "a socket is found by both of its addresses",
   (_, accepted) => {
     strictEqual(foundOf(accepted), descriptorOf(accepted));
-    const { localAddr, remoteAddr: { port } } = accepted;
-    strictEqual(findDescriptor(localAddr, 1), null);
-    strictEqual(findDescriptor({ ...localAddr, hostname: "::1" }, port), null);
+    const { localAddr, remoteAddr } = accepted;
+    for (
+      const other of [{ port: 1 }, { hostname: "127.0.0.2" }, {
+        hostname: "::1",
+      }]
+    ) {
+      strictEqual(findDescriptor({ ...localAddr, ...other }, remoteAddr), null);
+      strictEqual(findDescriptor(localAddr, { ...remoteAddr, ...other }), null);
+    }
   },
 );
 

@@ -96,14 +96,15 @@ export class ReplicationWait<T> {
     } else if (this.#unwrittenCount === 0) {
       const { purgatory, timeoutMs } = this.#options;
       this.#timeout ??= purgatory.add(
-        { wake: () => true, expire: () => this.#expire() },
+        { wake: () => true, expire: () => this.expire() },
         [],
         timeoutMs,
       );
     }
   }
 
-  #expire(): void {
+  /** Ends the wait now, as if its time had run out. */
+  expire(): void {
     const error = new KafkaError("REQUEST_TIMED_OUT");
     for (const append of this.#appends) append.cancel(error);
   }
@@ -126,6 +127,7 @@ class PendingAppend implements Watcher {
   }
 
   changed(): void {
+    if (this.#onEnd === null) return;
     try {
       // The current leader decides; records that only this broker had may be lost.
       if (!this.#partition.isVisibleYet(this.#endOffset)) {
