@@ -1,5 +1,6 @@
 // Runs a node with process.roles=controller, which has no broker.
 
+import { logMemoryLimit } from "../../core/platform/config/broker/memory_budgets.ts";
 import { denoMemory } from "../../core/platform/host/deno/memory.ts";
 import type { NamedBrokerConfig } from "../../core/tools/servers/broker_config.ts";
 import { openNode } from "../../core/broker/adoption/open_node.ts";
@@ -52,6 +53,7 @@ export async function runController(
     closeHttp = await serveControllerHttp(controller);
     const started = node.startController(thisProgram(context));
     await (manager?.waitingForQuorum(started) ?? started);
+    logMemoryLimit(controller.context.logger, config, denoMemory);
     for (const line of open) note(line, WARN);
     const addresses = controller.listeners.bound.map(({ listener, address }) =>
       `${listener}://${formatAddress(address)}`

@@ -26,6 +26,28 @@ async function rejected(argv: string[], stderr: RegExp): Promise<void> {
 }
 
 const FREE = ["--override", "listeners=PLAINTEXT://127.0.0.1:0"];
+/** Logged if the tests run in a container with a limit. */
+const CGROUP_LINE = /.*The memory limit .* from the cgroup\n/;
+
+Deno.test("a broker logs its memory limit, and describes the defaults that follow from it", () =>
+  withFolder(async (folder) => {
+    const broker = await startTestBroker(`${folder}/data`, [
+      "--override",
+      "memory.limit.bytes=536870912",
+    ]);
+    const { stderr } = broker.process;
+    const address = /PLAINTEXT:\/\/([^,]+)/.exec(stderr)![1];
+    const { stdout } = await runCommand(
+      `config describe broker 1001 --all -b ${address}`
+        .split(" "),
+    );
+    await broker.stop();
+    match(
+      stderr,
+      /INFO The memory limit is 512 MiB, from memory.limit.bytes\n/,
+    );
+    match(stdout, /log.cleaner.dedupe.buffer.size\s+41943040\b/);
+  }));
 
 Deno.test("a broker prints one line when it is ready, and one when it stops", () =>
   withFolder(async (folder) => {
@@ -34,7 +56,7 @@ Deno.test("a broker prints one line when it is ready, and one when it stops", ()
       "node.id=7",
     ]);
     match(
-      broker.process.stderr,
+      broker.process.stderr.replace(CGROUP_LINE, ""),
       /^kq \S+: broker 7 of cluster \S{22} ready on PLAINTEXT:\/\/127\.0\.0\.1:\d+, data in .*\/data\n$/,
     );
     equal(await broker.stop(), 0);
@@ -50,7 +72,7 @@ Deno.test("a broker reports settings that have no effect, and rejects unknown on
     );
     const broker = await startTestBroker(`${folder}/data`, [path]);
     match(
-      broker.process.stderr,
+      broker.process.stderr.replace(CGROUP_LINE, ""),
       /^\S+Z WARN min\.insync\.replicas \(2\) is more than .*\n\S+Z WARN no effect in kq: background\.threads\nkq /,
     );
     await broker.stop();

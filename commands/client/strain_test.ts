@@ -1,6 +1,12 @@
 // What nodes, administrators and tools see while a client strains a broker.
 
-import { deepStrictEqual, equal, match, ok } from "node:assert/strict";
+import {
+  deepStrictEqual,
+  doesNotMatch,
+  equal,
+  match,
+  ok,
+} from "node:assert/strict";
 import { MIB } from "../../core/platform/base/units.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { encodeRequestFrame } from "../../core/platform/wire/kafka/frames.ts";
@@ -30,6 +36,7 @@ import {
 } from "../../core/testing/fixtures/broker_world.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
+import { produceFrame } from "../../core/testing/scenarios/memory.ts";
 
 function test(
   name: string,
@@ -281,7 +288,7 @@ test("producers wait for a slow disk without errors, and are named", 1, {
   world.machines[0].disk.writers!.delayMs = [700, 900];
   await Promise.all(Array.from({ length: 40 }, produce));
   match(
-    strainLines(world).join(),
+    strainLines(world)[0],
     /wait for memory.*client id "test", with \d+ MiB.*kq quota set .* --client test$/,
   );
 });
@@ -294,4 +301,29 @@ test("a request that can never fit is rejected with the reason", 1, {
   await client.io.write(Uint8Array.of(2, 0, 0, 0));
   ok(await client.isClosed());
   match(warnings.join(), /33554432 bytes exceeds what fits this node's memory/);
+});
+
+test("health names a client that has waited long for memory", 1, {
+  "queued.max.request.bytes": MIB,
+}, async (world) => {
+  const { clock } = world.zk.host;
+  const frame = produceFrame(1, MIB);
+  const sendSlowly = async () => {
+    const client = await world.broker(1).connect();
+    await client.call(METADATA, 9, { topics: [] });
+    for (let at = 0; at < frame.length; at += 20_000) {
+      await client.io.write(frame.subarray(at, at + 20_000));
+      await sleep(clock, 200);
+    }
+  };
+  const warnings = async () => (await kq(world, "cluster health")).stderr;
+  await sendSlowly();
+  doesNotMatch(await warnings(), /memory/);
+  await Promise.all([sendSlowly(), sendSlowly()]);
+  match(
+    await warnings(),
+    /warning: broker 1: connections have waited 5 s or longer for memory.*client id "test"/,
+  );
+  await sleep(clock, 120_000);
+  doesNotMatch(await warnings(), /memory/);
 });

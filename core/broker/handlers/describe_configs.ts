@@ -21,6 +21,7 @@ import {
   describeConfigsResponse,
 } from "../../platform/wire/kafka/messages/describe_configs.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
+import { followsMemoryLimit } from "../../platform/config/broker/memory_budgets.ts";
 import type { BrokerView } from "../api/broker.ts";
 import {
   configTarget,
@@ -150,7 +151,12 @@ function entriesOf(
         broker.configLayers,
       );
     case "thisBroker":
-      return describeBrokerConfig(broker.configLayers);
+      return describeBrokerConfig(broker.configLayers).map((entry) =>
+        entry.source === ConfigSource.DEFAULT_CONFIG &&
+          followsMemoryLimit(entry.name)
+          ? { ...entry, value: String(broker.config[entry.name]) }
+          : entry
+      );
     case "allBrokers":
       return describeClusterConfig(overridesOf(broker, target));
   }

@@ -1,5 +1,6 @@
 // The last step of a broker's startup: it starts the services and opens the listeners to requests.
 
+import { logMemoryLimit } from "../../platform/config/broker/memory_budgets.ts";
 import { serveRelays } from "../handlers/controller/relayed_requests.ts";
 import { SaslListeners } from "../auth/sasl_listeners.ts";
 import { makeBroker } from "../api/broker.ts";
@@ -118,6 +119,11 @@ export function startServing(
 function startMemoryRelease(instance: BrokerInstance): void {
   const { clock, rpcServer, options: { program } } = instance;
   if (!program) return;
+  logMemoryLimit(
+    instance.options.logger,
+    instance.configuration.config,
+    program.vitals.memory,
+  );
   instance.onClose(releaseMemoryAfterBursts({
     clock,
     vitals: program.vitals,

@@ -78,6 +78,8 @@ export interface FrameReaderOptions {
 
 /** The reading side of one connection. */
 export class FrameReader {
+  /** True if one frame may be empty: only SASL tokens ever are. */
+  allowsEmpty = false;
   #pool: BufferPool;
   #frameMaxBytes: number;
   #limitName: string;
@@ -232,7 +234,9 @@ export class FrameReader {
   #payloadBytes(): number | null {
     if (this.#end - this.#start < 4) return null;
     const size = readSize(this.#chunk.buffer, this.#start);
-    if (size <= 0 || size > this.#frameMaxBytes) {
+    if (size === 0 && this.allowsEmpty) {
+      this.allowsEmpty = false;
+    } else if (size <= 0 || size > this.#frameMaxBytes) {
       const first = this.#chunk.buffer.subarray(this.#start, this.#start + 4);
       throw new FrameError(
         describeBadSize(

@@ -177,6 +177,11 @@ export class ServerConnection {
     this.#reader.admit();
   }
 
+  /** Lets one later frame be empty, as a GSSAPI token without a Kafka header may be. */
+  allowEmptyFrame(): void {
+    this.#reader.frames.allowsEmpty = true;
+  }
+
   /** For a connection that exceeds a limit: whether it may be served, by its role or because a place is free. */
   claimPlace(): boolean {
     return this.#server.claimPlace(this);
@@ -264,6 +269,7 @@ export class ServerConnection {
 
   /** Closes the connection if it has made no progress for too long. */
   checkTimeouts(nowMs: number): void {
+    this.#advance(); // Other connections may have freed memory.
     const timeout = timeoutOf(this.#progress(nowMs), this.#server.limits);
     switch (timeout?.kind) {
       case "blocksMemory":
@@ -319,9 +325,12 @@ export class ServerConnection {
 
   /** Continues whatever waited for responses to leave. */
   #advance(): void {
-    if (this.isReading) {
-      if (this.#wakeReader !== null && !this.#isFull()) this.#wakeReader();
-    } else if (this.#responses.isEmpty) this.close();
+    if (!this.isReading) {
+      if (this.#responses.isEmpty) this.close();
+    } else if (this.#wakeReader === null) return;
+    else if (!this.#isFull()) this.#wakeReader();
+    // Without a read, a disconnect would go unnoticed for as long as the client's polls last.
+    else if (this.#hasTooManyRequests()) this.#responses.requests[0].evict();
   }
 
   #releaseHold(): void {
@@ -355,9 +364,6 @@ export class ServerConnection {
       this.#responses.flushInBatch(this.#servedMs);
       await this.#turn.next();
     }
-    const { requests } = this.#responses;
-    // Without a read, a disconnect would go unnoticed for as long as the client's polls last.
-    if (requests.length >= this.#server.limits.inFlightMax) requests[0].evict();
     while (this.isReading && this.#isFull()) await this.#pause();
     while (this.isReading && this.#quietUntilMs > this.beganMs) {
       const quietMs = this.#quietUntilMs - this.#server.nowMs();
@@ -386,15 +392,17 @@ export class ServerConnection {
 
   #isFull(): boolean {
     const { limits, memory } = this.#server;
-    const { requests, unsentBytes } = this.#responses;
-    if (
-      this.#holdCount > 0 || requests.length >= limits.inFlightMax ||
-      unsentBytes >= limits.unsentMaxBytes
-    ) return true;
-    // While memory is short, a client cannot pile up requests or responses.
-    return this.role !== "node" &&
-      ((unsentBytes > 0 && memory.responses.isSpent) ||
-        (requests.length > 1 && memory.waiting.isFull));
+    const { unsentBytes } = this.#responses;
+    return this.#holdCount > 0 || this.#hasTooManyRequests() ||
+      unsentBytes >= limits.unsentMaxBytes ||
+      (unsentBytes > 0 && memory.responses.isSpent && this.role !== "node");
+  }
+
+  #hasTooManyRequests(): boolean {
+    const { limits, memory } = this.#server;
+    const { length } = this.#responses.requests;
+    return length >= limits.inFlightMax ||
+      (length > 1 && memory.waiting.isFull && this.role !== "node");
   }
 
   #serve(frame: Frame): void {

@@ -376,3 +376,51 @@ Deno.test("RpcServer releases every response once, whether it is sent or not", a
   await until(() => open.size === 0);
   await server.close(1000);
 });
+
+Deno.test("RpcServer ends the oldest long polls at their bound, and all waits with their connection", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const ended: number[] = [];
+    const { server, connect } = await start(
+      ([id], _, request) => {
+        const { promise, resolve } = Promise.withResolvers<Reply>();
+        request.releaseFrame();
+        request.decodedBytes = 30_000;
+        request[id === 1 ? "onCancel" : "onPollEnd"](() => {
+          ended.push(id);
+          resolve(respond(id));
+        });
+        return new PendingReply(promise, true);
+      },
+      { waitingMemoryMaxBytes: 100_000 },
+      sim.host,
+    );
+    const clients: Connection[] = [];
+    for (const id of [1, 2, 3, 4]) {
+      clients[id] = await connect();
+      await clients[id].write(frame(id));
+      await sleep(sim.host.clock, 10);
+    }
+    deepStrictEqual(await readBytes(clients[2], 1), [2]);
+    deepStrictEqual(ended, [2]);
+    clients.forEach((io) => io.close());
+    await sleep(sim.host.clock, 4000);
+    deepStrictEqual(ended.sort(), [1, 2, 3, 4]);
+    strictEqual(server.memory.waiting.sizeBytes, 0);
+    await server.close(0);
+  });
+});
+
+Deno.test("RpcServer accepts one empty frame if the handler allows it", async () => {
+  const { server, connect } = await start((bytes, connection) => {
+    if (bytes.length > 0) connection.allowEmptyFrame();
+    return respond(bytes.length);
+  });
+  const io = await connect();
+  await io.write(
+    Uint8Array.from([...frame(1), ...frame(0, 0), ...frame(0, 0)]),
+  );
+  deepStrictEqual(await readBytes(io, 3), [1, 0]);
+  io.close();
+  await server.close(1000);
+});

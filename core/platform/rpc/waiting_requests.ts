@@ -17,7 +17,6 @@ export class WaitingRequests {
   #pollBytes = 0;
   #otherBytes = 0;
 
-  /** Long polls get one half, so that a large rebalance does not end them all. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
@@ -28,7 +27,7 @@ export class WaitingRequests {
 
   /** Whether connections must stop pipelining. */
   get isFull(): boolean {
-    return this.#isOverLimit(this.#otherBytes);
+    return this.#otherBytes > this.#limitBeside(this.#pollBytes);
   }
 
   /** Counts a wait that cannot be shortened; a negative size ends it. */
@@ -40,7 +39,9 @@ export class WaitingRequests {
   addPoll(poll: LongPoll, sizeBytes: number): void {
     this.#polls.set(poll, sizeBytes);
     this.#pollBytes += sizeBytes;
-    while (this.#isOverLimit(this.#pollBytes)) {
+    // Once, because an evicted poll counts as another wait until its response is ready.
+    const limitBytes = this.#limitBeside(this.#otherBytes);
+    while (this.#pollBytes > limitBytes) {
       const oldest = this.#polls.keys().next().value!;
       oldest.evict();
       assert(!this.#polls.has(oldest), "An evicted poll still waits");
@@ -52,7 +53,8 @@ export class WaitingRequests {
     this.#polls.delete(poll);
   }
 
-  #isOverLimit(kindBytes: number): boolean {
-    return this.sizeBytes > this.#maxBytes && kindBytes > this.#maxBytes / 2;
+  /** Each kind of wait is sure of one half, so that a large rebalance does not end all polls. */
+  #limitBeside(otherKindBytes: number): number {
+    return Math.max(this.#maxBytes / 2, this.#maxBytes - otherKindBytes);
   }
 }

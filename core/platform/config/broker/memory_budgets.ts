@@ -7,6 +7,7 @@
 // expire a producer id, apply only if the operator has set `memory.limit.bytes`: a workload
 // that uses little of the other budgets may exceed one of them and still fit.
 
+import type { Logger } from "../../base/logger.ts";
 import { GIB, KIB, MIB } from "../../base/units.ts";
 import type { BrokerConfig } from "./broker_config.ts";
 
@@ -78,20 +79,23 @@ export function memoryBudgets(
   };
 }
 
-/** The log line that names a node's limit and its source. */
-export function describeMemoryLimit(
+/** Logs a node's limit and its source. Having the whole machine is worth only a debug line. */
+export function logMemoryLimit(
+  logger: Logger,
   config: Pick<BrokerConfig, "memory.limit.bytes">,
-  systemBytes: number,
-): string {
+  memory: { limitBytes(): number; machineBytes(): number },
+): void {
   const setBytes = config["memory.limit.bytes"];
-  const system = systemBytes === Infinity
-    ? "unknown"
-    : `${Math.floor(systemBytes / MIB)} MiB`;
-  return setBytes > 0
-    ? `The memory limit is ${
-      Math.floor(setBytes / MIB)
-    } MiB, from memory.limit.bytes; that of the cgroup or machine is ${system}`
-    : `The memory limit of the cgroup or machine is ${system}; memory.limit.bytes overrides it`;
+  const systemBytes = memory.limitBytes();
+  const [sizeBytes, source, level] = setBytes > 0
+    ? [setBytes, "memory.limit.bytes", "info"] as const
+    : systemBytes < memory.machineBytes()
+    ? [systemBytes, "the cgroup", "info"] as const
+    : [systemBytes, "the machine's size", "debug"] as const;
+  logger(
+    `The memory limit is ${Math.floor(sizeBytes / MIB)} MiB, from ${source}`,
+    { level },
+  );
 }
 
 /** The defaults that a budget lowers. */
@@ -102,6 +106,12 @@ const LOWERED = [
   ["remote.log.reader.cache.bytes", "remoteCacheBytes"],
   ["socket.request.max.bytes", "requestMaxBytes"],
 ] as const satisfies readonly [keyof BrokerConfig, keyof MemoryBudgets][];
+
+/** Whether a setting's default follows from the memory limit. */
+export function followsMemoryLimit(name: string): name is keyof BrokerConfig {
+  return name === "log.cleaner.dedupe.buffer.size" ||
+    LOWERED.some(([key]) => key === name);
+}
 
 /**
  * Replaces defaults with the values that follow from the budgets.

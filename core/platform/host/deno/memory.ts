@@ -10,8 +10,8 @@ import { trimAllocator } from "../linux/allocator.ts";
 const TRIM_DELAY_MS = 2000;
 
 export const denoMemory: Memory = {
-  limitBytes: () =>
-    Math.min(cgroupLimitBytes(textOf), machineBytes() || Infinity),
+  limitBytes: () => Math.min(cgroupLimitBytes(textOf), machineBytes()),
+  machineBytes,
   limitTlsBuffers: (threadBytes) => socketBuffers.maxBytes = threadBytes / 3,
   release() {
     collectGarbage();
@@ -20,12 +20,11 @@ export const denoMemory: Memory = {
   },
 };
 
-/** 0 if it is unknown, as in a sandbox that hides it. */
 function machineBytes(): number {
   try {
-    return Deno.systemMemoryInfo().total;
+    return Deno.systemMemoryInfo().total || Infinity;
   } catch {
-    return 0;
+    return Infinity;
   }
 }
 
