@@ -38,7 +38,7 @@ Deno.test("a broker logs its memory limit, and describes the defaults that follo
     const { stderr } = broker.process;
     const address = /PLAINTEXT:\/\/([^,]+)/.exec(stderr)![1];
     const { stdout } = await runCommand(
-      `config describe broker 1001 --all -b ${address}`
+      `config get broker 1001 --all -b ${address}`
         .split(" "),
     );
     await broker.stop();
