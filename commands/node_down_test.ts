@@ -20,7 +20,7 @@ const BOTH = "broker,controller";
 
 /** These need more brokers, a separate ensemble, an object store or injected faults. */
 const OTHER_CLUSTER =
-  /^(zk|fault|txn abort|cluster claim-store|broker (add|drain|promote)) |plan\.json|^zookeeper-/;
+  /^(zk|fault|txn abort|cluster claim-store|broker (add|drain|promote|remove|replace)) |plan\.json|^zookeeper-/;
 
 /** These report on all brokers or replicas, or act on the stopped node. */
 const NEEDS_ALL_NODES =

@@ -356,7 +356,10 @@ test("a drain that is stuck says why", async (cluster) => {
   await cluster.kill([3]);
   const stop = cluster.startInBackground("broker drain 3");
   await cluster.sleep(15_000);
-  match((await stop()).stderr, /partitions moved; \S+:0: it has no leader/);
+  match(
+    (await stop()).stderr,
+    /waiting: partitions without a leader .*start broker 3/,
+  );
 });
 
 test(

@@ -40,7 +40,6 @@ import {
 } from "../../core/tools/nodes/removal_calls.ts";
 import {
   describeStep,
-  remainingTasks,
   remembersRemovals,
   removableBrokers,
   type RemovalFacts,
@@ -56,6 +55,7 @@ import {
   requireEmpty,
   trashDuties,
 } from "./_drain.ts";
+import { remainingTasks } from "./_removal_tasks.ts";
 
 export const removalFlags = {
   throttle: moveFlags.throttle,

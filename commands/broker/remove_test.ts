@@ -204,6 +204,7 @@ Deno.test("with a coordinator ensemble, replace and remove work on dead brokers"
     world.kill(3);
     match(await kq("broker replace 3 4"), /^t +0 +(1,3|3,1) +(1,4|4,1) +true/m);
     await kq("wait cluster --healthy --for 1m");
+    await world.start(2);
     await world.start(3);
     match(await kq("broker list"), /^3 .*up,removed/m);
   }));

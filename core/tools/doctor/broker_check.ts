@@ -23,14 +23,14 @@ export const idleBrokersCheck: Check = {
         what: `broker ${id} is registered, but is offline and has no replicas`,
         why:
           "unless it returns, it should not count as a broker of the cluster",
-        mend: `kq broker remove ${id}`,
+        mend: `kq broker remove ${id} --dry-run`,
       })),
       ...marks.removed.ids.filter((id) => holders.has(id)).map((
         id,
       ): Finding => ({
         what: `the removal of broker ${id} is not complete`,
         why: "it still has replicas",
-        mend: `kq broker remove ${id}`,
+        mend: `kq broker remove ${id} --dry-run`,
       })),
       ...statuses.filter(({ id, isOnline, isDrained, isRemoved }) =>
         isOnline && (isRemoved ? !holders.has(id) : isDrained)

@@ -25,5 +25,5 @@ export function leaderlessText(partitions: readonly PlacedPartition[]): string {
   }): ` +
     `start ${
       brokerList([...ids])
-    }; if that data is lost, run kq election unclean, or delete the topics`;
+    }; if that data is lost, see kq election unclean --help, or delete the topics`;
 }

@@ -47,7 +47,7 @@ export const brokerRowsRepair = {
     importance: "medium",
     dynamic: "cluster-wide",
     doc:
-      "The ids of removed brokers. They get no new replicas, do not join the metadata quorum by themselves, and are not registered while they are offline. `kq broker remove` adds an id; `kq broker add`, or a new node with that id, removes it. Takes effect only as a dynamic setting of all brokers. Specific to kq.",
+      "The ids of removed brokers. They get no new replicas, do not join the metadata quorum by themselves, and are not registered while they are offline. Removing or replacing a broker adds its id; `kq broker add`, or a new node with that id, removes it. Takes effect only as a dynamic setting of all brokers. Specific to kq.",
   },
   "replica.check.bytes.per.second": {
     type: "long",

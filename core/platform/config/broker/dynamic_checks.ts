@@ -46,7 +46,7 @@ const BOUND: readonly string[] = [
 /** Settings that list broker ids, with the command that adds an id. */
 const BROKER_LISTS: ReadonlyMap<string, string> = new Map([
   ["maintenance.brokers", "kq broker demote ID --maintenance"],
-  ["removed.brokers", "kq broker remove ID"],
+  ["removed.brokers", "kq broker remove ID --dry-run"],
 ]);
 
 /** A change of the dynamic settings of one scope. */
