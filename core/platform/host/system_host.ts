@@ -3,6 +3,7 @@
 
 import { hostError } from "./deno/error.ts";
 import type { ClientHost, Clock } from "./host.ts";
+import { pipeContents } from "./pipe_contents.ts";
 
 /** The longest delay of a JavaScript timer; a longer one would fire at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -15,8 +16,6 @@ const RANDOM_MAX_BYTES = 65536;
 
 /** What a shell passes for `<(…)`, and standard input. */
 const DESCRIPTOR_PATH = /^\/(dev\/stdin|(dev|proc\/self)\/fd\/\d+)$/;
-/** A pipe is empty after the first read, but each client reads its key stores again. */
-const pipeContents = new Map<string, Uint8Array>();
 
 const clock: Clock = {
   monotonicMs: () => performance.now(),

@@ -4,14 +4,11 @@ import { concatBytes } from "../../platform/base/bytes.ts";
 import { decodeText, EncodingError } from "../../platform/base/decode_text.ts";
 import { HostError, type Pipe } from "../../platform/host/host.ts";
 import type { CommandContext } from "./command.ts";
-import {
-  pipeContents,
-  readWholeFile,
-  WHOLE_FILE_BYTES_MAX,
-} from "./read_whole_file.ts";
+import { readWholeFile, WHOLE_FILE_BYTES_MAX } from "./read_whole_file.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
 import type { Provisions } from "../../platform/config/providers.ts";
 import { ExitCode } from "./exit_code.ts";
+import { pipeContents } from "../../platform/host/pipe_contents.ts";
 
 /** The name of an input source in messages. */
 export function sourceName(path: string): string {

@@ -2,14 +2,12 @@
 
 import { concatBytes } from "../../platform/base/bytes.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
+import { pipeContents } from "../../platform/host/pipe_contents.ts";
 
 /** A larger file is not a hand-written one: `/dev/zero`, or records. */
 export const WHOLE_FILE_BYTES_MAX = 256 * 1024 * 1024;
 
 const CHUNK_BYTES = 64 * 1024;
-
-/** A pipe can be read only once, but a command may need its client file for several clients. */
-export const pipeContents: Map<string, Uint8Array> = new Map();
 
 /**
  * Reads until end of file, because a pipe does not report its size.

@@ -21,10 +21,15 @@ export function useCheapFirstTimers(clock: Clock): void {
   clock.after = (delayMs, run) => {
     if (--leftCount === 0) clock.after = after;
     if (leftCount < 0 || !(delayMs <= DELAY_MAX_MS)) return after(delayMs, run);
-    // The timer keeps the process alive while it has a listener.
-    const signal = AbortSignal.timeout(Math.max(1, Math.ceil(delayMs)));
-    const listener = (): void => run();
-    signal.addEventListener("abort", listener);
-    return () => signal.removeEventListener("abort", listener);
+    return cheapTimer(delayMs, run);
   };
+}
+
+/** @returns A function that cancels the timer. */
+export function cheapTimer(delayMs: number, run: () => void): () => void {
+  // The timer keeps the process alive while it has a listener.
+  const signal = AbortSignal.timeout(Math.max(1, Math.ceil(delayMs)));
+  const listener = (): void => run();
+  signal.addEventListener("abort", listener);
+  return () => signal.removeEventListener("abort", listener);
 }

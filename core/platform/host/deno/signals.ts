@@ -4,6 +4,7 @@
 // process, even if the process was started with that signal ignored.
 
 import { ignoreSignal, isSignalIgnored } from "../linux/posix.ts";
+import { cheapTimer } from "./first_timers.ts";
 
 const SIGHUP = 1;
 /** Is ignored by default, and has a higher number than the signals that stop a command. */
@@ -48,11 +49,11 @@ export function addSignalListener(name: Deno.Signal, run: () => void): void {
 export async function deliverPendingSignals(): Promise<void> {
   for (let round = 0; round < 2; round++) {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, MARKER_WAIT_MAX_MS);
+    const cancel = cheapTimer(MARKER_WAIT_MAX_MS, resolve);
     listen(MARKER, resolve);
     Deno.kill(Deno.pid, MARKER);
     await promise;
-    clearTimeout(timer);
+    cancel();
     Deno.removeSignalListener(MARKER, resolve);
   }
 }
