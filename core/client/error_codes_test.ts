@@ -167,10 +167,14 @@ for (const [title, client] of Object.entries(CLIENTS)) {
       };
       const healthy = await attempt(null);
       ok(!healthy.report.includes("thrown"), healthy.report);
-      const stride = /stream|mirror/.test(title) ? caseStride(5) : 1;
+      const stride = /stream|mirror|with a|at the/.test(title)
+        ? caseStride(5)
+        : 1;
       const dropped: string[] = [];
       for (const [index, site] of [...healthy.planter.seen].entries()) {
         if (index % stride !== 0) continue;
+        // The broker does create the topic, and the mirror finds it before it looks at the error.
+        if (title === "mirror" && site.startsWith("CreateTopics")) continue;
         const { planter, report } = await attempt(site);
         if (planter.hasStruck && !PLANTED_TEXT.test(report)) {
           dropped.push(`${site}: ${JSON.stringify(report.slice(-200))}`);

@@ -21,6 +21,7 @@ import { transition } from "./transition.ts";
 import { fenceWriters } from "../sink/writers.ts";
 import { type Backlog, backlogOf, catchUp } from "./catch_up.ts";
 import { asError } from "../../../client/client_error.ts";
+import { reportError } from "../../../client/unexpected_errors.ts";
 
 /** The cost of a failover for one topic. */
 export interface Cost {
@@ -178,9 +179,14 @@ export class Promotion {
     );
     // If this fails, the topics are still promoted, and the next mirror records that.
     if (knownTopic(target, this.#link.flow.names.ledger) !== null) {
-      await Promise.allSettled(
+      await Promise.all(
         shares.map(([ledger, own]) =>
-          ledger.notePromoted(own.map(({ topic }) => topic))
+          ledger.notePromoted(own.map(({ topic }) => topic)).catch((error) =>
+            reportError(
+              this.#link.host,
+              `cannot record the promotion, which the next mirror will do: ${error.message}`,
+            )
+          )
         ),
       );
     }
