@@ -98,6 +98,15 @@ export const FLAGS = {
     doc: "Join this consumer group: resume from its offsets and commit what " +
       "was printed",
   },
+  commit: {
+    kind: "switch",
+    doc:
+      "Join the group in the client file and commit, whether the command is typed or in a script",
+  },
+  "no-commit": {
+    kind: "switch",
+    doc: "Start at the group's offsets, but neither join it nor commit",
+  },
   share: {
     kind: "switch",
     doc: "Treat --group as a share group, and acknowledge each printed record",
@@ -168,4 +177,15 @@ export function startText(flags: {
     );
   }
   return flags["from-offset"];
+}
+
+/** Whether to commit; `undefined` if no flag says so. @throws {UsageError} If the flags conflict. */
+export function commitChoice(flags: ConsumeFlags): boolean | undefined {
+  if (!flags["no-commit"]) return flags.commit || undefined;
+  if (!flags.commit && !flags.share) return false;
+  throw new UsageError(
+    `--no-commit and ${
+      flags.commit ? "--commit" : "--share"
+    } are mutually exclusive`,
+  );
 }

@@ -22,7 +22,12 @@ import { withAdminOf } from "../../core/tools/connection/connect.ts";
 import { hasOtherMembers } from "./_other_members.ts";
 import { readMode } from "./_read_mode.ts";
 import { countPrinter } from "./_summaries.ts";
-import { type ConsumeFlags, startText, summaryFlag } from "./_flags.ts";
+import {
+  commitChoice,
+  type ConsumeFlags,
+  startText,
+  summaryFlag,
+} from "./_flags.ts";
 import type { RecordDecoder } from "./_record_decoder.ts";
 
 export interface ReadJob {
@@ -83,6 +88,7 @@ export async function readJob(
   }
   const { start, group, commits, notes } = await readMode({
     group: flags.group,
+    commit: commitChoice(flags),
     isShare: flags.share,
     start: startText(flags) ?? (readsTails ? `-${flags.last}` : undefined),
     hasEnd,

@@ -2,13 +2,16 @@
 //
 // The group in a client file is joined, as in Kafka. But the file may belong to an application:
 // joining would take partitions from it, and a commit would make it skip records. So a command
-// that only looks at the topic takes at most its start offsets from that group.
+// that only looks at the topic takes at most its start offsets from that group. That is a
+// guess, which `--commit` and `--no-commit` replace.
 
 import type { ResolvedConfig } from "../../core/tools/cli/connection.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 
 interface ReadRequest {
   readonly group: string | undefined;
+  /** `--commit` or `--no-commit`, if given. */
+  readonly commit: boolean | undefined;
   readonly isShare: boolean;
   /** The start offset on the command line. */
   readonly start: string | undefined;
@@ -38,7 +41,7 @@ export async function readMode(
   request: ReadRequest,
   { config, sources }: ResolvedConfig,
 ): Promise<ReadMode> {
-  const { survey, isShare } = request;
+  const { survey, isShare, commit } = request;
   const group = request.group ?? config.get("group.id");
   const source = request.group === undefined
     ? sources.get("group.id")
@@ -49,10 +52,17 @@ export async function readMode(
   const isCommitOff = /^false$/i.test(
     config.get("enable.auto.commit")?.trim() ?? "",
   );
-  const isLook = source === "file" &&
+  if (commit && group === undefined) {
+    throw new UsageError(
+      "--commit needs a group: use --group, or set group.id in the client file",
+    );
+  }
+  const isGuess = source === "file" && commit === undefined && !isShare;
+  const isLook = isGuess &&
     (request.start !== undefined || survey !== null || request.isForPerson());
-  const mayJoin = group !== undefined && (isShare || !isCommitOff && !isLook);
-  const isInUse = mayJoin && !isShare && source === "file" &&
+  const mayJoin = group !== undefined &&
+    (isShare || (commit ?? (!isCommitOff && !isLook)));
+  const isInUse = mayJoin && isGuess &&
     await request.hasOtherMembers(group);
   const commits = mayJoin && !isInUse;
   if (isShare && !commits) {
@@ -74,7 +84,12 @@ export async function readMode(
     );
   }
   if (commits && source !== undefined) {
-    notes.push(`reading as ${named}, and committing its offsets`);
+    notes.push(
+      `reading as ${named}, and committing its offsets` +
+        (isGuess
+          ? "; --no-commit only reads, and --commit always commits"
+          : ""),
+    );
   } else if (group !== undefined && !commits) {
     // A search or a count covers the whole topic, unless the user names a group.
     const isImplied = start === undefined &&
@@ -84,10 +99,12 @@ export async function readMode(
       (start === "stored"
         ? `starting at the offsets of ${named}, without joining or committing`
         : `not using ${named}`) +
-        (isCommitOff
+        (commit === false
+          ? ""
+          : isCommitOff
           ? " (enable.auto.commit=false)"
           : survey === null
-          ? "; --group joins it and commits"
+          ? "; --commit joins it and commits, and --no-commit never does"
           : ""),
     );
     // Such a read is often meant as a dump of the whole topic.

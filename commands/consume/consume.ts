@@ -23,7 +23,7 @@ export default withBackupSource(command({
     --group, except in a typed command, with output
     to a terminal, with a start offset, --last, --count or a search, or if another
     program has members in the group. With enable.auto.commit=false, the command neither joins nor
-    commits.
+    commits. --commit and --no-commit override these rules: pass one of them in a script.
 
     --last compares the last N records of each partition. With a search or an offset range, it
     compares all records that match.

@@ -116,8 +116,44 @@ Deno.test("a typed pipeline does not commit for the group in a client file", () 
       process,
     });
     equal(stdout, "b\n");
-    match(stderr, /--group joins it and commits/);
+    match(stderr, /--commit joins it and commits/);
     equal(await cluster.kq("offset export app"), "t,0,1\n");
+  }));
+
+Deno.test("--commit and --no-commit replace the guess", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.fill("t");
+    for (
+      const [caller, flags, value, offset] of [
+        ["person", "--commit", "a", 1],
+        ["script", "--no-commit", "b", 1],
+        ["script", "--no-commit --group app", "b", 1],
+        [
+          "person",
+          "--commit --from-beginning -X enable.auto.commit=false",
+          "b",
+          2,
+        ],
+      ] as const
+    ) {
+      const process = Object.assign(new FakeProcess(), { caller });
+      const { stdout } = await cluster.attempt(`consume t:0 -n 1 ${flags}`, {
+        settings: ["group.id=app"],
+        process,
+      });
+      equal(stdout, `${value}\n`, flags);
+      equal(await cluster.kq("offset export app"), `t,0,${offset}\n`, flags);
+    }
+    for (
+      const flags of [
+        "--commit",
+        "-g app --commit --no-commit",
+        "-g app --commit --count",
+        "-g app --share --no-commit",
+      ]
+    ) {
+      equal((await cluster.attempt(`consume t ${flags}`)).exitCode, 2, flags);
+    }
   }));
 
 Deno.test("--count and --last cover the whole topic", () =>

@@ -10,6 +10,8 @@ import type { Caller } from "../host.ts";
 const WRAPPER = /^(sudo|doas|runuser|timeout|time|xargs|watch|npm exec.*)$/;
 /** The wrappers that do so through `sh -c`. */
 const SHELL_WRAPPER = /^(watch|npm exec.*)$/;
+/** The options of shells that take a value. Editors start their terminals with these. */
+const OPTION_WITH_VALUE = /^(--init-file|--rcfile|--init-command|[-+][oO])$/;
 
 /** PF_FORKNOEXEC among a process's flags. */
 const FORKED_WITHOUT_EXEC = 0x40;
@@ -45,8 +47,10 @@ function callerByProc(): Caller {
     [job, parent] = [parent, statusOf(parent.parentId)];
   }
   // A typed `$(…)` stays in the shell's group.
+  // A script inside it inherits the ignored Ctrl-Z, and `timeout` creates a group; but such a script does not lead its own group.
+  const isJob = job.group !== parent.group && parent.group === parent.id;
   const isTyped = parent.ignoresCtrlZ && job.session === parent.session &&
-    (job.group !== parent.group || !hasOperands(parent.id));
+    (isJob || !hasOperands(parent.id));
   if (isTyped) return "person";
   return own.group === own.foregroundGroup ? "script" : "background";
 }
@@ -62,7 +66,9 @@ function passesCommandOn(
 /** Whether a shell was given a script or a command. */
 function hasOperands(id: number): boolean {
   return Deno.readTextFileSync(`/proc/${id}/cmdline`).split("\0").slice(1, -1)
-    .some((word) => !word.startsWith("-"));
+    .some((word, index, words) =>
+      !/^[-+]/.test(word) && !OPTION_WITH_VALUE.test(words[index - 1] ?? "")
+    );
 }
 
 /** The fields are those of proc_pid_stat(5). */

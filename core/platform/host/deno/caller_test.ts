@@ -20,13 +20,20 @@ const LINES: { readonly [line: string]: Caller } = {
   "timeout 60 sh -c './kq | cat'": "script",
   "setsid --wait ./kq": "script",
   "bash -c 'timeout 60 ./kq | cat'": "background",
+  "echo $(bash -c 'timeout 60 ./kq | cat')": "background",
   ...existsSync("/bin/ps") && {
     "./kq callerByPs | cat": "person",
     "bash -c './kq callerByPs | cat'": "script",
   },
 };
 
-for (const shell of ["/bin/bash --norc -i", "/bin/zsh -f -i"]) {
+for (
+  const shell of [
+    "/bin/bash --norc -i",
+    "/bin/bash --init-file /dev/null",
+    "/bin/zsh -f -i",
+  ]
+) {
   Deno.test(
     `a line that is typed into ${shell} differs from the same line in a script`,
     {
