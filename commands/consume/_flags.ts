@@ -132,6 +132,11 @@ export const FLAGS = {
     hint: "the start offset is -s",
     doc: "Output format",
   },
+  "escape-formulas": {
+    kind: "switch",
+    doc:
+      "With -o csv: put an apostrophe before text that a spreadsheet would run, and escape control characters",
+  },
   ...parquetFlags,
   decode: {
     kind: "text",

@@ -68,12 +68,26 @@ export async function readJob(
   if (flags.format !== undefined && flags.output !== "text") {
     throw new UsageError("--format and --output are mutually exclusive");
   }
+  if (flags["escape-formulas"] && flags.output !== "csv") {
+    throw new UsageError("--escape-formulas needs -o csv");
+  }
+  if (
+    context.process.stderrIsTerminal &&
+    /%T(?!\{)/.test(flags.format?.replaceAll("%%", "") ?? "")
+  ) {
+    context.note(
+      "note: %T is the length of the topic's name; the timestamp, which is %T in kcat, is %d",
+    );
+  }
   checkParquetFlags(flags);
   const nowMs = context.host.clock.wallMs();
   const output = flags.output === "parquet" ? "text" : flags.output;
   const printer = flags.count
     ? countPrinter(context.out, output)
-    : recordPrinter(context.out, output, flags.format ?? "%v\\n");
+    : recordPrinter(context.out, output, flags.format ?? "%v\\n", {
+      escapesFormulas: flags["escape-formulas"],
+      note: context.note,
+    });
   const to = flags["to-offset"] === undefined
     ? null
     : parseOffset(flags["to-offset"], nowMs);

@@ -4,18 +4,21 @@ import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import type { Output } from "../../core/tools/cli/output.ts";
 import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import {
+  jsonBytes,
   jsonRecordWriter,
   recordToJson,
 } from "../../core/tools/cli/formats/record_json.ts";
 import { recordWriter } from "../../core/tools/cli/formats/record_writer.ts";
 import {
   cellText,
+  inertCell,
   printable,
   type Row,
   toYaml,
 } from "../../core/tools/cli/formats/rows.ts";
 import { writeCsvBytes } from "../../core/tools/cli/formats/quoted_bytes.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { withoutFormula } from "../../core/platform/base/csv.ts";
 
 /** Prints records one by one; `end` completes the document. */
 export interface RecordPrinter {
@@ -26,8 +29,15 @@ export interface RecordPrinter {
   end(): Promise<void>;
 }
 
+interface PrinterOptions {
+  readonly escapesFormulas?: boolean;
+  readonly note?: (line: string) => void;
+}
+
 const LINE_FEED = 10;
 const COMMA = 0x2c;
+/** One long key does not widen all later rows beyond this, which fits a UUID. */
+const GROWN_WIDTH_MAX = 36;
 
 const COLUMNS = [
   { field: "topic", width: 0 },
@@ -43,6 +53,7 @@ export function recordPrinter(
   out: Output,
   output: OutputFormat | "text",
   format: string,
+  options: PrinterOptions = {},
 ): RecordPrinter {
   switch (output) {
     case "text":
@@ -68,10 +79,10 @@ export function recordPrinter(
         await out.text(await toYaml([recordToJson(record)]))
       );
     case "csv":
-      return csvPrinter(out);
+      return csvPrinter(out, options);
     case "table":
     case "wide":
-      return tablePrinter(out);
+      return tablePrinter(out, output === "wide", options);
   }
 }
 
@@ -94,12 +105,42 @@ function jsonPrinter(out: Output): RecordPrinter {
   };
 }
 
-function csvPrinter(out: Output): RecordPrinter {
+/** By its first byte, whether a cell may be a formula: these begin its sign, or white space before it. */
+const MAY_BE_FORMULA = new Uint8Array(256);
+for (const start of "=+-@ \t\n\v\f\r\u00a0\u1680\u2000\u3000\ufeff") {
+  MAY_BE_FORMULA[encodeUtf8(start)[0]] = 1;
+}
+
+function isFormula(bytes: Uint8Array | null): boolean {
+  if (bytes === null || bytes.length < 2 || MAY_BE_FORMULA[bytes[0]] === 0) {
+    return false;
+  }
+  const text = jsonBytes(bytes);
+  return typeof text === "string" && withoutFormula(text) !== text;
+}
+
+function inertBytes(bytes: Uint8Array | null): Uint8Array | null {
+  const text = jsonBytes(bytes);
+  return typeof text === "string" ? encodeUtf8(inertCell(text)) : bytes;
+}
+
+function csvPrinter(
+  out: Output,
+  { escapesFormulas, note }: PrinterOptions,
+): RecordPrinter {
   const { buffer } = out;
+  let warnsOfFormula = !escapesFormulas && !out.isTerminal;
   let head = `${COLUMNS.map(({ field }) => field).join(",")}\n`;
   let timeMs = -1, time = encodeUtf8(",,");
   return {
     print(record) {
+      const { topic, partition, offset, key, value } = record;
+      if (warnsOfFormula && (isFormula(key) || isFormula(value))) {
+        warnsOfFormula = false;
+        note?.(
+          `warning: a spreadsheet would run the record at offset ${offset} of ${topic}:${partition} as a formula; --escape-formulas prevents that`,
+        );
+      }
       buffer.text(head);
       head = "";
       if (record.timestampMs !== timeMs) {
@@ -107,15 +148,15 @@ function csvPrinter(out: Output): RecordPrinter {
         time = encodeUtf8(`,${isoTime(timeMs) ?? ""},`);
       }
       // No character of a topic's name needs quotes.
-      buffer.text(record.topic);
+      buffer.text(escapesFormulas ? inertCell(topic) : topic);
       buffer.byte(COMMA);
-      buffer.decimal(record.partition);
+      buffer.decimal(partition);
       buffer.byte(COMMA);
-      buffer.decimal(record.offset);
+      buffer.decimal(offset);
       buffer.bytes(time);
-      writeCsvBytes(buffer, record.key);
+      writeCsvBytes(buffer, escapesFormulas ? inertBytes(key) : key);
       buffer.byte(COMMA);
-      writeCsvBytes(buffer, record.value);
+      writeCsvBytes(buffer, escapesFormulas ? inertBytes(value) : value);
       buffer.byte(LINE_FEED);
       return out.sendIfFull();
     },
@@ -123,35 +164,62 @@ function csvPrinter(out: Output): RecordPrinter {
   };
 }
 
-// Widths are fixed, since the rows to come are not known.
-function tablePrinter(out: Output): RecordPrinter {
-  let hasHead = false;
-  let topicWidth = 0;
+/**
+ * The rows to come are not known. A pipe gets fixed columns, which scripts rely on. On a terminal,
+ * columns start narrow and grow with their cells.
+ */
+function tablePrinter(
+  out: Output,
+  isWide: boolean,
+  { note }: PrinterOptions,
+): RecordPrinter {
+  const { isTerminal } = out;
+  const fields = COLUMNS.map(({ field }) => field);
+  if (isWide && isTerminal) fields.splice(-1, 0, "headers");
+  const headings = fields.map((field) =>
+    isTerminal && field === "partition" ? "PART" : field.toUpperCase()
+  );
+  const widths = headings.map(({ length }, index) =>
+    Math.max(length, isTerminal ? 0 : COLUMNS[index].width)
+  );
+  let hasHead = false, notesHeaders = isWide && !isTerminal;
   const line = (cells: readonly string[]) =>
     out.line(
-      cells.map((cell, index) =>
-        cell.padEnd(index === 0 ? topicWidth : COLUMNS[index].width)
-      ).join("  ").trimEnd(),
+      cells.map((cell, index) => cell.padEnd(widths[index])).join("  ")
+        .trimEnd(),
     );
-  const head = async (topic = "") => {
-    topicWidth = Math.max(topicWidth, "topic".length, topic.length);
-    if (!hasHead) await line(COLUMNS.map(({ field }) => field.toUpperCase()));
+  const head = async () => {
+    if (!hasHead) await line(headings);
     hasHead = true;
   };
   return {
     async print(record) {
-      await head(record.topic);
+      if (notesHeaders && record.headers.length > 0) {
+        notesHeaders = false;
+        note?.(
+          "note: -o wide shows headers only on a terminal; -o ndjson always has them",
+        );
+      }
       const row = rowOf(record);
-      await line(
-        COLUMNS.map(({ field }) => printable(cellText(row[field]))),
-      );
+      const cells = fields.map((field) => printable(cellText(row[field])));
+      widths[0] = Math.max(widths[0], cells[0].length);
+      for (let index = 1; isTerminal && index < cells.length - 1; index++) {
+        widths[index] = Math.max(
+          widths[index],
+          Math.min(cells[index].length, GROWN_WIDTH_MAX),
+        );
+      }
+      await head();
+      await line(cells);
     },
-    end: () => head(),
+    end: head,
   };
 }
 
 function rowOf(record: PrintedRecord): Row {
-  const { topic, partition, offset, key, value } = recordToJson(record);
+  const { topic, partition, offset, key, value, headers } = recordToJson(
+    record,
+  );
   return {
     topic,
     partition,
@@ -159,6 +227,9 @@ function rowOf(record: PrintedRecord): Row {
     timestamp: isoTime(record.timestampMs),
     key,
     value,
+    headers: headers.length === 0
+      ? null
+      : headers.map(({ key, value }) => `${key}=${cellText(value)}`),
   };
 }
 

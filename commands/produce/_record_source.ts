@@ -5,13 +5,13 @@ import {
   type Line,
   partOf,
   type ReadChunk,
-  type TakeLimit,
 } from "../../core/tools/cli/formats/byte_scanner.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { lineEndsOf } from "../../core/tools/cli/formats/line_record.ts";
 import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import { recordFromJson } from "../../core/tools/cli/formats/record_json.ts";
 import {
+  type BytesForm,
   type FormatPart,
   parseRecordFormat,
 } from "../../core/tools/cli/formats/record_format.ts";
@@ -25,10 +25,11 @@ import {
   type RecordInputs,
 } from "../../core/tools/cli/formats/line_reader.ts";
 import {
-  CHUNK_BYTES,
   pipeChunks,
   stdinChunks,
 } from "../../core/tools/records/input_chunks.ts";
+import type { TopicLimit } from "../../core/tools/records/bulk_producer.ts";
+import { inputLimit } from "../../core/tools/records/input_limit.ts";
 
 export interface SourceOptions {
   readonly input: "text" | "ndjson";
@@ -41,6 +42,8 @@ export interface SourceOptions {
   readonly isExact: boolean;
   /** `max.request.size`: no record can be larger. */
   readonly recordBytesMax: number;
+  /** See `inputLimit`. */
+  readonly findTopicLimit: () => Promise<TopicLimit | null>;
 }
 
 export interface RecordSource {
@@ -82,15 +85,21 @@ export function recordSources(
 
 type OpenSource = (read: ReadChunk) => RecordInputs;
 
-function jsonSources({ recordBytesMax }: SourceOptions): OpenSource {
-  const limit = takeLimit(recordBytesMax, true);
+function jsonSources(
+  { recordBytesMax, findTopicLimit }: SourceOptions,
+): OpenSource {
+  const limit = inputLimit(recordBytesMax, ["json"], findTopicLimit);
   return (read) =>
     new LineReader(new ByteScanner(textStream(read, "any"), limit), jsonLine);
 }
 
 function textSources(format: string, options: SourceOptions): OpenSource {
   const parts = parseRecordFormat(format);
-  const limit = takeLimit(options.recordBytesMax, parts.some(isEncoded));
+  const limit = inputLimit(
+    options.recordBytesMax,
+    parts.flatMap(formsOf),
+    options.findTopicLimit,
+  );
   const lineEnds = options.isExact
     ? null
     : lineEndsOf(parts, options.format !== undefined);
@@ -98,6 +107,9 @@ function textSources(format: string, options: SourceOptions): OpenSource {
     const text = lineEnds === null ? read : textStream(read, lineEnds);
     return recordReader(format, new ByteScanner(text, limit), {
       skipsBlankLines: options.separator !== undefined,
+      hint: options.separator === undefined
+        ? ""
+        : "; -k names the separator between key and value, and --key sets one key for all records",
     });
   };
   // Rejects an invalid format before anything is sent.
@@ -105,25 +117,9 @@ function textSources(format: string, options: SourceOptions): OpenSource {
   return open;
 }
 
-/** The maximum number of characters that encode one byte: `\u0000`. */
-const ENCODED_SIZE = 6;
-
-/** The input size limit for one record, with a margin for its separators. */
-function takeLimit(recordBytesMax: number, isEncoded: boolean): TakeLimit {
-  const sizeBytes = recordBytesMax * (isEncoded ? ENCODED_SIZE : 1) +
-    CHUNK_BYTES;
-  return {
-    sizeBytes,
-    reason: `has no terminator after ${sizeBytes} bytes, so it is larger ` +
-      `than max.request.size=${recordBytesMax} (raise it with -X ` +
-      "max.request.size=N)",
-  };
-}
-
-function isEncoded(part: FormatPart): boolean {
-  return part.kind === "headers"
-    ? part.parts.some(isEncoded)
-    : part.kind === "bytes" && part.form !== "raw";
+function formsOf(part: FormatPart): BytesForm[] {
+  if (part.kind === "headers") return part.parts.flatMap(formsOf);
+  return part.kind === "bytes" ? [part.form] : [];
 }
 
 /** Turns a literal text into a format; `\\t` and other format escapes still apply. */

@@ -28,6 +28,8 @@ interface SendingOptions {
   readonly partitioner: "key" | "round-robin" | undefined;
   readonly key: Uint8Array | undefined;
   readonly headers: readonly { key: string; value: Uint8Array }[];
+  /** Whether a person types the records, and sees each acknowledgement. */
+  readonly isTyped: boolean;
   readonly emptyIsNull: boolean;
   /** The minimum time between two records. */
   readonly intervalMs: number;
@@ -206,8 +208,19 @@ export class Sending {
       const place = records.place.toString(number);
       this.#fail(path === null ? place : `${path}: ${place}`, error!);
     };
-    receipt.onWritten = (partition, offset, count) =>
+    receipt.onWritten = (partition, offset, count) => {
       sent.add(partition, offset, count);
+      if (!this.#options.isTyped) return;
+      // With acks=0, the offset is unknown.
+      const offsets = offset < 0
+        ? ""
+        : count === 1
+        ? ` at offset ${offset}`
+        : ` at offsets ${offset} to ${offset + count - 1}`;
+      this.#context.note(
+        `sent to ${this.#options.topic}:${partition}${offsets}`,
+      );
+    };
     return receipt;
   }
 

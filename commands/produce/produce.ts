@@ -23,9 +23,11 @@ import {
 import {
   BulkProducer,
   recordBytesMaxOf,
+  topicLimit,
 } from "../../core/tools/records/bulk_producer.ts";
 import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
 import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
 
 const FLAGS = {
   key: {
@@ -149,7 +151,8 @@ export default command({
   details: `
     Reads standard input or files, then prints to stderr how many records went to each partition. If
     a record fails, prints its line number and exits with 1. With --transactional-id, a failure or
-    Ctrl-C aborts the open transaction.`,
+    Ctrl-C aborts the open transaction. A writer that fails looks like the end of the input, so load
+    from a file if that matters.`,
   args: [
     {
       name: "TOPIC",
@@ -214,16 +217,29 @@ export default command({
           "which fences any other producer with that id; --transactional-id chooses another",
       );
     }
+    const isEncoded =
+      (flags.encode ?? flags.schema ?? flags["schema-id"]) !== undefined;
+    const isSingleTombstone = flags.tombstone && flags.key !== undefined &&
+      files.length === 0;
+    const isTyped = files.length === 0 && !isSingleTombstone &&
+      context.process.stdinIsTerminal && context.process.stderrIsTerminal;
     let sources = recordSources(context, files, {
       input: flags.input,
       format: flags.format,
       separator: flags["key-separator"],
-      isSingleTombstone: flags.tombstone && flags.key !== undefined &&
-        files.length === 0,
+      isSingleTombstone,
       isExact: flags.exact,
       recordBytesMax: recordBytesMaxOf(config),
+      findTopicLimit: async () =>
+        (config.get("compression.type") ?? "none") === "none" && !isEncoded
+          ? await withAdminOf(
+            context,
+            config,
+            ({ cluster }) => topicLimit(cluster, topic),
+          )
+          : null,
     });
-    if ((flags.encode ?? flags.schema ?? flags["schema-id"]) !== undefined) {
+    if (isEncoded) {
       const { encodedSources } = await import("./_record_encoder.ts");
       sources = await encodedSources(
         context,
@@ -260,6 +276,7 @@ export default command({
       partitioner: flags.partitioner,
       key: flags.key === undefined ? undefined : encodeUtf8(flags.key),
       headers,
+      isTyped,
       emptyIsNull: flags.tombstone,
       intervalMs: flags.rate === undefined ? 0 : 1000 / flags.rate,
       committing: isTransactional
@@ -279,6 +296,13 @@ export default command({
         );
         if (isTransactional) {
           await untilInterrupted(context, producer.initTransactions());
+        }
+        if (isTyped) {
+          context.note(
+            `type one record per line; Ctrl-D ${
+              isTransactional ? "commits, and Ctrl-C aborts" : "ends the input"
+            }`,
+          );
         }
         await sending.sendAll(sources, partitionCount);
       } finally {

@@ -9,6 +9,7 @@ import {
 import { ExitCode } from "./exit_code.ts";
 import { BrokenPipeError, ExitError } from "./usage_error.ts";
 import { PrintBuffer } from "./print_buffer.ts";
+import { escapeBytes } from "./formats/terminal_escapes.ts";
 
 /** The number of bytes buffered before a write. */
 const BUFFER_BYTES = 64 * 1024;
@@ -37,6 +38,8 @@ export class Output {
   isPartial = false;
   /** For many records: format each into this buffer, and call `sendIfFull`. */
   readonly buffer: PrintBuffer = new PrintBuffer();
+  /** The characters that a terminal gets as escapes. Pipes and files get all unchanged. */
+  controls: RegExp | null = null;
   readonly #process: Process;
   readonly #patience: OutputPatience | null;
   readonly #whenClosed: WhenClosed;
@@ -142,7 +145,11 @@ export class Output {
   async #write(bytes: Uint8Array): Promise<void> {
     if (this.#isClosed) return;
     try {
-      const writing = this.#process.writeStdout(bytes);
+      const writing = this.#process.writeStdout(
+        this.controls !== null && this.isTerminal
+          ? escapeBytes(bytes, this.controls)
+          : bytes,
+      );
       await (this.#patience === null
         ? writing
         : this.#waitFor(writing, this.#patience));

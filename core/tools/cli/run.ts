@@ -17,6 +17,7 @@ import { allFlags, connectionFlags, type FlagRow } from "./args/flags.ts";
 import { DRY_RUN } from "./dry_run.ts";
 import { startHint } from "./start_hint.ts";
 import { eraseStatusLine } from "./status_line.ts";
+import { controlsOf, escapeMatches } from "./formats/terminal_escapes.ts";
 
 export interface World {
   readonly host: Host;
@@ -195,6 +196,7 @@ async function runCommand(
   const { parseArgs } = await import("./args/parse_args.ts");
   const rows = allFlags(command.flags);
   const { flags, args } = parseArgs(argv, rows, command.args);
+  out.controls = controlsOf(entry.name, flags.output);
   let isIncomplete = false;
   const lastNotes: string[] = [];
   const context: CommandContext = {
@@ -355,11 +357,7 @@ const UNSEEN =
   /(?![\t\n])[\p{Cc}\u00a0\u00ad\u1680\u2000-\u200b\u200e\u200f\u2028-\u202f\u205f-\u2064\u3000\ufeff]/gu;
 
 function printError(process: Process, line: string): void {
-  const shown = line.replaceAll(
-    UNSEEN,
-    (character) =>
-      `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  const shown = escapeMatches(line, UNSEEN);
   eraseStatusLine(process);
   process.writeStderr(new TextEncoder().encode(`${shown}\n`));
 }

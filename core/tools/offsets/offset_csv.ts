@@ -14,6 +14,7 @@ import { isTopicName } from "../cli/expressions/topic_spec.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { CONTROLS } from "../cli/formats/terminal_escapes.ts";
 
 export interface GroupOffset extends TopicPartition {
   readonly group: string;
@@ -52,6 +53,7 @@ export async function offsetCsv(
   offsets: readonly GroupOffset[],
   options: { readonly namesGroup?: boolean } = {},
 ): Promise<void> {
+  out.controls = CONTROLS;
   const groups = new Set(offsets.map(({ group }) => group));
   const namesGroup = options.namesGroup ?? groups.size > 1;
   const columns = [
@@ -84,7 +86,7 @@ export function parseOffsetCsv(
 ): ImportedOffset[] {
   const offsets = new Map<string, ImportedOffset>();
   // Drop Excel's separator line: the separator is detected from the data lines.
-  const lines = text.replace(/^sep=.(?=[\r\n])/, "").split(/\r\n|\r|\n/);
+  const lines = rowsOf(text.replace(/^sep=.(?=[\r\n])/, ""));
   const first = lines.findIndex((line) => line.trim() !== "");
   const separator = separatorOf(lines[first] ?? "");
   const header = headerOf(splitLine(lines[first] ?? "", separator));
@@ -136,6 +138,31 @@ export function parseOffsetCsv(
     });
   });
   return [...offsets.values()];
+}
+
+/**
+ * Splits at line breaks outside quotes. A row of several lines is followed by empty rows, so that
+ * indexes remain line numbers.
+ */
+function rowsOf(text: string): string[] {
+  const rows = text.split(/\r\n|\r|\n/);
+  if (!text.includes('"')) return rows;
+  const breaks = text.match(/\r\n|\r|\n/g) ?? [];
+  let openAt = -1;
+  for (const [index, line] of rows.entries()) {
+    const hasOddQuotes = line.split('"').length % 2 === 0;
+    if (!hasOddQuotes) continue;
+    if (openAt < 0 || !/^[^"]*(""[^"]*)*" *([,;\t]|$)/.test(line)) {
+      openAt = /(^|[,;\t]) *"/.test(line) ? index : -1;
+      continue;
+    }
+    for (let next = openAt + 1; next <= index; next++) {
+      rows[openAt] += breaks[next - 1] + rows[next];
+      rows[next] = "";
+    }
+    openAt = -1;
+  }
+  return rows;
 }
 
 /** Names of columns, in any order and with others between them; `null` for a line of offsets. */

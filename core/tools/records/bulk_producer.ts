@@ -264,13 +264,13 @@ export class BulkProducer {
 }
 
 /** The topic setting that limits the size of a batch. */
-interface TopicLimit {
+export interface TopicLimit {
   readonly key: string;
   readonly bytes: number;
 }
 
 /** @returns `null` if the lookup fails, for example without the DescribeConfigs permission. */
-async function topicLimit(
+export async function topicLimit(
   cluster: Cluster,
   name: string,
 ): Promise<TopicLimit | null> {

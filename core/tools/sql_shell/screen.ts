@@ -63,6 +63,13 @@ export class SqlScreen implements Paper {
     this.#spooled?.writeAt(encodeUtf8(text), this.#spooled.size());
   }
 
+  async clear(): Promise<void> {
+    const { out, process } = this.#context;
+    await out.flush();
+    // `out` may escape control characters.
+    await process.writeStdout(encodeUtf8("\x1b[H\x1b[2J"));
+  }
+
   text(text: string): Promise<void> {
     this.record(text);
     return this.#context.out.text(text);

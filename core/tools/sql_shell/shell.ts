@@ -41,7 +41,7 @@ interface Shell {
 const COMMANDS:
   readonly (readonly [RegExp, (shell: Shell, word: string) => unknown])[] = [
     [/^help$/i, ({ screen }) => screen.lines(HELP.split("\n"))],
-    [/^clear$/i, ({ screen }) => screen.text("\x1b[H\x1b[2J")],
+    [/^clear$/i, ({ screen }) => screen.clear()],
     [/^version$/i, ({ screen }) => screen.lines([`kq ${VERSION}`])],
     [
       /^history$/i,

@@ -10,8 +10,8 @@ export type ReadChunk = () => Promise<Uint8Array | null>;
 /** The size limit for a single read. */
 export interface TakeLimit {
   readonly sizeBytes: number;
-  /** The error message for longer input. */
-  readonly reason: string;
+  /** Called when more than `sizeBytes` are unread. Returns the error message, or a higher limit. */
+  readonly onExceeded: (unread: Uint8Array) => Promise<string | TakeLimit>;
 }
 
 /** The range of a line, without its line feed. */
@@ -26,7 +26,9 @@ export interface Line {
 const LINE_FEED = 10;
 const LINE_END = Uint8Array.of(LINE_FEED);
 
-const UNLIMITED: TakeLimit = { sizeBytes: Infinity, reason: "" };
+/** A buffer that outgrows this gets twice the size of the limit, up to twice `RESERVED_MAX_BYTES`. */
+const DOUBLING_MAX_BYTES = 8 * 1024 * 1024;
+const RESERVED_MAX_BYTES = 128 * 1024 * 1024;
 
 /** The input exceeds the size limit. The caller knows its position. */
 export class TooLongError extends UsageError {
@@ -49,10 +51,10 @@ export class ByteScanner {
   #position = 0;
   #end = 0;
   #isEnded = false;
-  readonly #limit: TakeLimit;
+  #limit: TakeLimit | null;
 
   /** @param limit The size limit for a single read. */
-  constructor(read: ReadChunk, limit: TakeLimit = UNLIMITED) {
+  constructor(read: ReadChunk, limit: TakeLimit | null = null) {
     this.#read = read;
     this.#limit = limit;
   }
@@ -170,8 +172,12 @@ export class ByteScanner {
   /** A caller that needs more has found no end in the buffered bytes. */
   async #fill(): Promise<boolean> {
     if (this.#isEnded) return false;
-    if (this.#size() > this.#limit.sizeBytes) {
-      throw new TooLongError(this.#limit.reason);
+    while (this.#limit !== null && this.#size() > this.#limit.sizeBytes) {
+      const next = await this.#limit.onExceeded(
+        this.#buffer.subarray(this.#position, this.#end),
+      );
+      if (typeof next === "string") throw new TooLongError(next);
+      this.#limit = next;
     }
     let chunk = await this.#read();
     while (chunk !== null && chunk.length === 0) chunk = await this.#read();
@@ -186,13 +192,18 @@ export class ByteScanner {
     return true;
   }
 
-  // Doubling keeps the cost of a large piece in proportion to its size.
+  // Doubling keeps the cost of a large piece in proportion to its size, but the old buffers add up.
+  // So a very large piece gets all its space at once: pages cost memory only once they are written.
   #makeSpace(sizeBytes: number): void {
-    const leftBytes = this.#size();
-    if (this.#end + sizeBytes <= this.#buffer.length) return;
-    const target = leftBytes + sizeBytes <= this.#buffer.length
+    const leftBytes = this.#size(), neededBytes = leftBytes + sizeBytes;
+    const isNearStart = this.#position < DOUBLING_MAX_BYTES;
+    if (this.#end + sizeBytes <= this.#buffer.length && isNearStart) return;
+    const limitBytes = neededBytes > DOUBLING_MAX_BYTES
+      ? Math.min(this.#limit?.sizeBytes ?? 0, RESERVED_MAX_BYTES)
+      : 0;
+    const target = neededBytes <= this.#buffer.length
       ? this.#buffer
-      : new Uint8Array(2 * (leftBytes + sizeBytes));
+      : new Uint8Array(2 * Math.max(neededBytes, limitBytes));
     target.set(this.#buffer.subarray(this.#position, this.#end));
     this.#buffer = target;
     this.#memory = target.buffer;

@@ -62,6 +62,7 @@ export function lineEndsOf(
 /**
  * Parses a line with a format for which `isLineFormat` is true.
  *
+ * @param hint Follows the error for a missing delimiter.
  * @returns Fields that are views of the line.
  * @throws {UsageError} If the line does not match the format.
  */
@@ -69,6 +70,7 @@ export function parseLine(
   parts: readonly FormatPart[],
   line: Line,
   place: Place,
+  hint = "",
 ): Fields {
   const fields = noFields();
   let position = line.start;
@@ -90,7 +92,7 @@ export function parseLine(
       throw new UsageError(
         `${place}: expected ${quoted(mark.bytes)} after ${
           quoted(partOf(line, position).subarray(0, 60))
-        }`,
+        }${hint}`,
       );
     }
     setField(fields, part, partOf(line, position, end), place);

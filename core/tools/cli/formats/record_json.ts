@@ -156,7 +156,7 @@ export function recordFromJson(
   if (unknownName !== null) {
     throw new UsageError(
       `${place}: unknown field ${JSON.stringify(unknownName)}${
-        didYouMean(unknownName, FIELDS) || `; there are ${FIELDS.join(", ")}`
+        unknownFieldHint(unknownName)
       }`,
     );
   }
@@ -188,6 +188,20 @@ export function recordFromJson(
     value: bytesOf(value, place, "value"),
     headers: headersOf(headers, place),
   };
+}
+
+/** Converts a line of `kcat -J`, whose headers are one list of names and values. */
+const FROM_KCAT =
+  "{partition, timestamp: .ts, key, value: .payload, headers: [.headers // [] | range(0; length; 2) as $i | {key: .[$i], value: .[$i+1]}]}";
+
+function unknownFieldHint(name: string): string {
+  if (name === "tstype") {
+    return `; convert the output of kcat -J with jq -c '${FROM_KCAT}'`;
+  }
+  return didYouMean(name, FIELDS) ||
+    `; there are ${
+      FIELDS.join(", ")
+    }; to send each line as a value, omit -i ndjson`;
 }
 
 /** Why a line is not a JSON object. */
@@ -229,7 +243,10 @@ function bytesOf(
   const base64 = value instanceof Map && value.size === 1 &&
     value.get("base64");
   if (!(base64 instanceof Uint8Array)) {
-    throw wrong(place, field, 'a text, {"base64": …} or null');
+    const hint = field === "headers"
+      ? ""
+      : `; to send JSON as text, convert it with jq -c '.${field} |= tojson'`;
+    throw wrong(place, field, `a text, {"base64": …} or null${hint}`);
   }
   try {
     return decodeBase64(decodeUtf8(base64));

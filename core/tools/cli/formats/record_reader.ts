@@ -29,7 +29,7 @@ const HEADER_COUNT_MAX = 100_000;
 export function recordReader(
   format: string,
   scanner: ByteScanner,
-  { skipsBlankLines = false } = {},
+  { skipsBlankLines = false, hint = "" } = {},
 ): RecordInputs {
   const parts = parseRecordFormat(format);
   checkReadable(parts);
@@ -39,7 +39,7 @@ export function recordReader(
       (line, place) =>
         skipsBlankLines && line.start === line.end
           ? null
-          : recordOf(parseLine(parts, line, place)),
+          : recordOf(parseLine(parts, line, place, hint)),
     );
   }
   const place = new InputPlace("record");

@@ -245,7 +245,7 @@ export async function toYaml(value: unknown): Promise<string> {
 }
 
 /** A CSV cell that neither a spreadsheet nor a terminal acts on. Line breaks are quoted. */
-function inertCell(text: string): string {
+export function inertCell(text: string): string {
   return text === "-"
     ? text
     : withoutFormula(text.replaceAll(/[^\n\r\t]+/g, printable));

@@ -1,0 +1,50 @@
+// What a newcomer tries first with `produce` and `consume`.
+
+import { doesNotMatch, match, ok } from "node:assert/strict";
+import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
+import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
+
+Deno.test("input in another tool's form gets a hint", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq("topic create t");
+    for (
+      const [flags, stdin, hint] of [
+        ["-k user1", "v", /--key sets one key/],
+        ["-i ndjson", '{"value": {"id": 1}}', /\.value \|= tojson/],
+        ["-i ndjson", '{"customer": 1}', /omit -i ndjson/],
+        [
+          "-i ndjson",
+          '{"topic": "t", "tstype": "create", "payload": "v"}',
+          /kcat -J with jq/,
+        ],
+      ] as const
+    ) {
+      match(
+        (await cluster.attempt(`produce t ${flags}`, { stdin })).stderr,
+        hint,
+      );
+    }
+  }));
+
+Deno.test("a terminal gets acknowledgements, headers and narrow columns", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq("topic create orders");
+    const typed = (line: string) => {
+      const process = new FakeProcess({
+        stdin: "v\n",
+        stdinIsTerminal: true,
+        stdoutIsTerminal: true,
+      });
+      process.stderrIsTerminal = true;
+      return cluster.attempt(line, { process });
+    };
+    match(
+      (await typed("produce orders -H a=b")).stderr,
+      /Ctrl-D.*\nsent to orders:0 at offset 0\n/,
+    );
+    const { stdout } = await typed("consume orders -n 1 -o wide");
+    match(stdout, /HEADERS +VALUE\n.* a=b +v\n/);
+    ok(stdout.split("\n").every(({ length }) => length <= 80));
+    doesNotMatch(await cluster.kq("consume orders -n 1 -o wide"), /a=b/);
+    match((await typed("consume orders -n 1 -f %T")).stderr, /timestamp.* %d/);
+  }));
