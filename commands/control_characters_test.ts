@@ -20,7 +20,7 @@ Deno.test("no format of rows sends control characters to a terminal", () =>
       }),
     );
     await cluster.kq(`offset seek ${ODD} t 1 --execute`);
-    await cluster.kq(`acl add tenant read --group ${ODD}`);
+    await cluster.kq("acl add tenant read --group odd\u202e");
     const lines = [
       ...[
         "consume t --until-end",
@@ -45,7 +45,7 @@ Deno.test("no format of rows sends control characters to a terminal", () =>
     for (const line of lines) {
       const process = new FakeProcess({
         stdoutIsTerminal: true,
-        stdin: "SELECT * FROM t;",
+        stdin: "SELECT FROM_BYTES(value, 'utf8') FROM t;",
       });
       const { stdout, stderr } = await cluster.attempt(line, { process });
       if (!line.endsWith("name")) {

@@ -107,4 +107,11 @@ Deno.test("a pipe can stand for a file", () =>
       mkfifo offsets && { echo t,0,2 >offsets & } && "$KQ" offset import offsets billing --execute`);
     match(output, /2 records sent[^]*exit code 0/);
     equal((await kq(["offset", "export", "billing"])).stdout, "t,0,2\n");
+    const schema = `--schema <(echo '"long"') --schema-type AVRO`;
+    match(
+      await shell(
+        `echo 7 | "$KQ" produce t ${schema} --schema-id 1 && "$KQ" consume t --last 1 ${schema}`,
+      ),
+      /^7\nexit code 0/m,
+    );
   }));

@@ -1,6 +1,9 @@
 // The flags of `consume`, and the combinations that contradict each other.
 
-import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
+import {
+  registryFlags,
+  schemaTypeFlags,
+} from "../../core/tools/cli/args/registry_flags.ts";
 import {
   connectionFlags,
   type FlagValues,
@@ -149,6 +152,7 @@ export const FLAGS = {
     value: "FILE",
     doc: "Decode with this .avsc, .proto or .json schema instead of a registry",
   },
+  ...schemaTypeFlags,
   ...registryFlags,
   ...connectionFlags,
 } as const;

@@ -79,6 +79,9 @@ export async function readJob(
       "note: %T is the length of the topic's name; the timestamp, which is %T in kcat, is %d",
     );
   }
+  if (flags["schema-type"] !== undefined && flags.schema === undefined) {
+    throw new UsageError("--schema-type needs --schema");
+  }
   checkParquetFlags(flags);
   const nowMs = context.host.clock.wallMs();
   const output = flags.output === "parquet" ? "text" : flags.output;

@@ -28,6 +28,7 @@ import {
 type Side = "key" | "value";
 
 interface Codec {
+  readonly "schema-type"?: ReturnType<typeof kindOfFile>;
   readonly schema: Schema;
   readonly decode: (payload: Uint8Array) => string;
 }
@@ -72,7 +73,7 @@ export class RecordDecoder {
     flags: DecodeFlags,
   ): Promise<RecordDecoder> {
     const local = flags.schema === undefined ? undefined : codecOf(parseSchema({
-      kind: kindOfFile(flags.schema),
+      kind: flags["schema-type"] ?? kindOfFile(flags.schema, "--schema-type"),
       text: await readText(context, flags.schema),
       references: NO_REFERENCES,
     }));

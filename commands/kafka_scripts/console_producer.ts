@@ -18,6 +18,7 @@ import {
   indexOf,
   partOf,
   type ReadChunk,
+  TooLongError,
 } from "../../core/tools/cli/formats/byte_scanner.ts";
 import {
   type LineParser,
@@ -26,7 +27,10 @@ import {
 import { withLineFeeds } from "../../core/tools/cli/formats/text_stream.ts";
 import type { Receipt } from "../../core/client/producer/producer_record.ts";
 import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";
-import { BulkProducer } from "../../core/tools/records/bulk_producer.ts";
+import {
+  BulkProducer,
+  recordBytesMaxOf,
+} from "../../core/tools/records/bulk_producer.ts";
 import { stdinChunks } from "../../core/tools/records/input_chunks.ts";
 import {
   errorNameOf,
@@ -40,6 +44,11 @@ import {
   asError,
   ClusterUnreachableError,
 } from "../../core/client/client_error.ts";
+import {
+  inputLimit,
+  uncompressedLimit,
+} from "../../core/tools/records/input_limit.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 /** Flags that set a producer setting. */
 const SETTINGS = {
@@ -116,7 +125,14 @@ export default command({
     }
     const writer = new BulkProducer(context, config, topic);
     const lines = new LineReader(
-      new ByteScanner(withLineFeeds(promptedInput(context), true)),
+      new ByteScanner(
+        withLineFeeds(promptedInput(context), true),
+        inputLimit(
+          recordBytesMaxOf(config),
+          ["raw"],
+          () => uncompressedLimit(context, config, topic),
+        ),
+      ),
       parse,
     );
     let failure: Error | null = null;
@@ -151,6 +167,9 @@ export default command({
           writer.noteWait();
         }
       }
+    } catch (error) {
+      if (!(error instanceof TooLongError)) throw error;
+      failure ??= new KafkaError("MESSAGE_TOO_LARGE", error.message);
     } finally {
       await writer.producer.close().finally(endWatch);
     }

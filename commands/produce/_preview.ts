@@ -20,6 +20,7 @@ import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordSource } from "./_record_source.ts";
 import { recordBytesMaxOf } from "../../core/tools/records/bulk_producer.ts";
+import { TooLongError } from "../../core/tools/cli/formats/byte_scanner.ts";
 
 interface Target {
   readonly topic: string;
@@ -43,7 +44,7 @@ export async function preview(
   );
   let count = 0;
   for await (const { records } of sources) {
-    for (let record; (record = await records.next()) !== null; count++) {
+    for (let record; (record = await nextOf(records)) !== null; count++) {
       const problem = check(record);
       if (problem !== null) {
         throw new ExitError(ExitCode.FAILED, `${records.place}: ${problem}`);
@@ -55,6 +56,19 @@ export async function preview(
     context,
     `send ${count} record${count === 1 ? "" : "s"} to ${target.topic}`,
   );
+}
+
+/** An oversized line is a rejected record, not wrong usage. */
+async function nextOf(
+  records: RecordSource["records"],
+): Promise<InputRecord | null> {
+  try {
+    return await records.next();
+  } catch (error) {
+    throw error instanceof TooLongError
+      ? new ExitError(ExitCode.FAILED, error.message)
+      : error;
+  }
 }
 
 async function checkTopic(

@@ -32,6 +32,7 @@ import { newBytes } from "../../core/platform/base/new_bytes.ts";
 interface EncodeFlags extends RegistryFlags {
   readonly topic: string;
   readonly encode?: string;
+  readonly "schema-type"?: ReturnType<typeof kindOfFile>;
   readonly schema?: string;
   readonly "schema-id"?: number;
   readonly message?: string;
@@ -111,7 +112,7 @@ async function schemaFor(
 ): Promise<RegisteredSchema> {
   const { schema: path, "schema-id": id } = flags;
   if (path !== undefined) {
-    const kind = kindOfFile(path);
+    const kind = flags["schema-type"] ?? kindOfFile(path, "--schema-type");
     const text = await readText(context, path);
     const source = { kind, text, references: NO_REFERENCES };
     const json = { schema: text, ...kind !== "AVRO" && { schemaType: kind } };

@@ -3,7 +3,10 @@
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { resolveConfig } from "../../core/tools/cli/connection.ts";
-import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
+import {
+  registryFlags,
+  schemaTypeFlags,
+} from "../../core/tools/cli/args/registry_flags.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -23,11 +26,10 @@ import {
 import {
   BulkProducer,
   recordBytesMaxOf,
-  topicLimit,
 } from "../../core/tools/records/bulk_producer.ts";
 import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
 import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
-import { withAdminOf } from "../../core/tools/connection/connect.ts";
+import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
 
 const FLAGS = {
   key: {
@@ -125,6 +127,7 @@ const FLAGS = {
     doc:
       "Encode with this .avsc, .proto or .json schema, and register it if it is new",
   },
+  ...schemaTypeFlags,
   "schema-id": {
     kind: "whole",
     min: 1,
@@ -217,6 +220,9 @@ export default command({
           "which fences any other producer with that id; --transactional-id chooses another",
       );
     }
+    if (flags["schema-type"] !== undefined && flags.schema === undefined) {
+      throw new UsageError("--schema-type needs --schema");
+    }
     const isEncoded =
       (flags.encode ?? flags.schema ?? flags["schema-id"]) !== undefined;
     const isSingleTombstone = flags.tombstone && flags.key !== undefined &&
@@ -231,13 +237,7 @@ export default command({
       isExact: flags.exact,
       recordBytesMax: recordBytesMaxOf(config),
       findTopicLimit: async () =>
-        (config.get("compression.type") ?? "none") === "none" && !isEncoded
-          ? await withAdminOf(
-            context,
-            config,
-            ({ cluster }) => topicLimit(cluster, topic),
-          )
-          : null,
+        isEncoded ? null : await uncompressedLimit(context, config, topic),
     });
     if (isEncoded) {
       const { encodedSources } = await import("./_record_encoder.ts");

@@ -147,7 +147,7 @@ async function schemaOfFile(
   { type, reference: references }: FlagValues<typeof schemaFileSyntax.flags>,
 ): Promise<JsonMap> {
   return {
-    schemaType: type ?? kindOfFile(path),
+    schemaType: type ?? kindOfFile(path, "--type"),
     schema: await readText(context, path),
     references: references.map((text) => {
       const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(text) ??

@@ -62,6 +62,10 @@ export async function offsetCsv(
     { field: "partition" },
     { field: "offset" },
   ];
+  // A file that starts with a zero byte would be taken for UTF-16.
+  if (namesGroup && offsets[0]?.group.includes("\0")) {
+    await out.line(FIELDS[4].join(","));
+  }
   for (const { group, topic, partition, offset } of offsets) {
     await out.line(csvLine({ group, topic, partition, offset }, columns));
   }

@@ -2,9 +2,14 @@
 
 import type { TakeLimit } from "../cli/formats/byte_scanner.ts";
 import type { BytesForm } from "../cli/formats/record_format.ts";
-import type { TopicLimit } from "./bulk_producer.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { type TopicLimit, topicLimit } from "./bulk_producer.ts";
 import { CHUNK_BYTES } from "./input_chunks.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { withAdminOf } from "../connection/connect.ts";
 
+/** Shorter input costs no lookup of the topic. */
+const FIRST_LIMIT_BYTES = 16 * MIB;
 const BACKSLASH = 0x5c;
 /** The most characters that encode one byte. JSON without escapes may hold base64. */
 const EXPANSION: Readonly<Record<BytesForm, number>> = {
@@ -17,21 +22,20 @@ const EXPANSION: Readonly<Record<BytesForm, number>> = {
 const ESCAPE_EXPANSION = 6;
 
 /**
- * An encoded record is longer than its bytes. So when the input exceeds `recordBytesMax`, the limit
- * rises, but only as far as the encoding and the topic could need.
+ * The limit starts low, and rises only as far as the encoding and the topic could need.
  *
- * @param findTopicLimit Resolves to `null` if the limit is unknown, or applies after compression.
+ * @param findTopicLimit See `uncompressedLimit`.
  */
 export function inputLimit(
   recordBytesMax: number,
-  forms: readonly BytesForm[] = [],
-  findTopicLimit?: () => Promise<TopicLimit | null>,
+  forms: readonly BytesForm[],
+  findTopicLimit: () => Promise<TopicLimit | null>,
 ): TakeLimit {
   const onExceeded: TakeLimit["onExceeded"] = async (unread) => {
     const expansion = forms.includes("json") && unread.includes(BACKSLASH)
       ? ESCAPE_EXPANSION
       : Math.max(1, ...forms.map((form) => EXPANSION[form]));
-    const ofTopic = expansion > 1 && await findTopicLimit?.();
+    const ofTopic = await findTopicLimit();
     const [bytes, setting] = ofTopic && ofTopic.bytes < recordBytesMax
       ? [ofTopic.bytes, `the topic's ${ofTopic.key}=${ofTopic.bytes}`]
       : [
@@ -48,5 +52,19 @@ export function inputLimit(
     sizeBytes: bytes + CHUNK_BYTES,
     onExceeded,
   });
-  return limitOf(recordBytesMax);
+  return limitOf(Math.min(recordBytesMax, FIRST_LIMIT_BYTES));
+}
+
+/** The topic's limit for a record; `null` if it is unknown, or applies only after compression. */
+export async function uncompressedLimit(
+  context: CommandContext,
+  config: Map<string, string>,
+  topic: string,
+): Promise<TopicLimit | null> {
+  if ((config.get("compression.type") ?? "none") !== "none") return null;
+  return await withAdminOf(
+    context,
+    config,
+    ({ cluster }) => topicLimit(cluster, topic),
+  );
 }

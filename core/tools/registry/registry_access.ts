@@ -28,12 +28,13 @@ export async function withRegistry<T>(
   }
 }
 
-export function kindOfFile(path: string): SchemaKind {
+/** @param flag Names the kind of any other file, such as a pipe. */
+export function kindOfFile(path: string, flag: string): SchemaKind {
   if (path.endsWith(".avsc")) return "AVRO";
   if (path.endsWith(".proto")) return "PROTOBUF";
   if (path.endsWith(".json")) return "JSON";
   throw new UsageError(
-    `${path}: a schema file's name must end in .avsc, .proto or .json (JSON Schema)`,
+    `${path}: a schema file's name must end in .avsc, .proto or .json (JSON Schema); otherwise pass ${flag}`,
   );
 }
 
