@@ -4,7 +4,7 @@
 import type { Now } from "../shards/shard_content.ts";
 import type { CoordinatorRecord } from "./coordinator_record.ts";
 
-/** The epoch of a new consumer or share group, and of its empty target assignment. */
+/** The epoch of a new consumer, share or streams group, and of its empty target assignment. */
 export const INITIAL_GROUP_EPOCH = 1;
 
 /** The partitions of a topic in a commit. */
@@ -46,7 +46,7 @@ export interface OffsetExpiry {
 /** A group of any type. */
 export interface Group {
   readonly groupId: string;
-  readonly type: "classic" | "consumer" | "share";
+  readonly type: "classic" | "consumer" | "share" | "streams";
   /** As ListGroups reports it: `Empty`, `Stable`, `Assigning`… */
   readonly stateName: string;
   /** `consumer`, `connect`…; `""` if only offsets were ever stored. */

@@ -4,7 +4,7 @@ import {
   type Assignment,
   common,
   partitionCount,
-} from "../consumer/assignment.ts";
+} from "../reconciliation/assignment.ts";
 import { rangeAssignor } from "./range.ts";
 import type { AssignorInput, AssignorMember } from "./server_assignor.ts";
 import { serverAssignors } from "./server_assignors.ts";

@@ -1,7 +1,7 @@
 // The interface of server-side assignors, with which the group coordinator distributes
 // partitions among the members of a KIP-848 consumer group.
 
-import type { Assignment } from "../consumer/assignment.ts";
+import type { Assignment } from "../reconciliation/assignment.ts";
 
 /** What an assignor knows of one member. */
 export interface AssignorMember {

@@ -14,7 +14,7 @@
 //
 // Source: KIP-848, "Uniform Assignor".
 
-import type { Assignment } from "../consumer/assignment.ts";
+import type { Assignment } from "../reconciliation/assignment.ts";
 import { LoadQueue } from "./load_queue.ts";
 import type { AssignorInput, ServerAssignor } from "./server_assignor.ts";
 

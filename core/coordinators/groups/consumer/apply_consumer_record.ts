@@ -3,14 +3,10 @@
 
 import type { CoordinatorRecord, RecordOf } from "../coordinator_record.ts";
 import type { Group } from "../group.ts";
-import { assignmentOf, NOTHING } from "./assignment.ts";
+import { assignmentOf } from "../reconciliation/assignment.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
-import {
-  type AssignmentEpochs,
-  type ConsumerMember,
-  MemberState,
-  newMember,
-} from "./consumer_member.ts";
+import { type ConsumerMember, newMember } from "./consumer_member.ts";
+import { assignmentEpochsOf, unassigned } from "../reconciliation/member.ts";
 import { NO_ASSIGNMENT_TIMESTAMP } from "../assignment_interval.ts";
 
 /** Applies a record to the groups of a shard; those of other kinds change nothing. */
@@ -130,37 +126,14 @@ function applyCurrent(
       state: value.state,
       assigned: assignmentOf(value.assignedPartitions),
       pendingRevocation: assignmentOf(value.partitionsPendingRevocation),
-      assignmentEpochs: assignmentEpochsOf(value),
+      assignmentEpochs: assignmentEpochsOf([
+        ...value.assignedPartitions,
+        ...value.partitionsPendingRevocation,
+      ]),
     });
   } else if (group.members.has(memberId)) {
-    group.putMember({
-      ...memberOf(group, memberId),
-      memberEpoch: -1,
-      previousMemberEpoch: -1,
-      state: MemberState.STABLE,
-      assigned: NOTHING,
-      pendingRevocation: NOTHING,
-    });
+    group.putMember(unassigned(memberOf(group, memberId)));
   }
-}
-
-function assignmentEpochsOf(
-  value: NonNullable<RecordOf<"consumerGroupCurrentMemberAssignment">["value"]>,
-): AssignmentEpochs {
-  const byTopic = new Map<string, Map<number, number>>();
-  const owned = [
-    ...value.assignedPartitions,
-    ...value.partitionsPendingRevocation,
-  ];
-  for (const { topicId, partitions, assignmentEpochs } of owned) {
-    if (assignmentEpochs?.length !== partitions.length) continue;
-    const epochs = byTopic.get(topicId) ?? new Map<number, number>();
-    byTopic.set(topicId, epochs);
-    partitions.forEach((partition, index) =>
-      epochs.set(partition, assignmentEpochs[index])
-    );
-  }
-  return byTopic;
 }
 
 function memberOf(group: ConsumerGroup, memberId: string): ConsumerMember {

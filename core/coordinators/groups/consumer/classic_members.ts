@@ -22,7 +22,6 @@ import {
 import {
   canSync,
   checkProtocols,
-  classicLeavers,
   classicMemberOf,
   decideClassicJoin,
   mustRejoin,
@@ -30,9 +29,11 @@ import {
 import { formatAssignment } from "./embedded_protocol.ts";
 import { randomMemberId } from "./random_member_id.ts";
 import { removal, removed, shouldDowngrade } from "./remove_members.ts";
-import type { SessionWatch } from "./session_watch.ts";
+import type { SessionWatch } from "../reconciliation/session_watch.ts";
 import { downgradeRecords } from "./migrate.ts";
 import { assert } from "../../../platform/base/assert.ts";
+import { findLeavers } from "../reconciliation/admit_member.ts";
+import type { ConsumerMember } from "./consumer_member.ts";
 
 /** First version of JoinGroup in which a new member gets its id and joins again. */
 const MEMBER_ID_SINCE = 4;
@@ -52,9 +53,12 @@ export function evictMembers(group: ClassicGroup): void {
 
 export class ClassicMembers {
   readonly #settings: ConsumerSettings;
-  readonly #watch: SessionWatch;
+  readonly #watch: SessionWatch<ConsumerMember, ConsumerGroup>;
 
-  constructor(settings: ConsumerSettings, watch: SessionWatch) {
+  constructor(
+    settings: ConsumerSettings,
+    watch: SessionWatch<ConsumerMember, ConsumerGroup>,
+  ) {
     this.#settings = settings;
     this.#watch = watch;
   }
@@ -224,7 +228,7 @@ export class ClassicMembers {
       readonly groupInstanceId: string | null;
     }[],
   ): number[] {
-    const { memberIds, errorCodes } = classicLeavers(group, leaving);
+    const { memberIds, errorCodes } = findLeavers(group, leaving);
     if (memberIds.size > 0) {
       shard.append(removal(this.#settings, group, memberIds, shard.now()));
       removed(this.#settings, shard, group.groupId);

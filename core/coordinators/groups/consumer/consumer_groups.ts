@@ -13,7 +13,7 @@ import type { GroupShard } from "../group_content.ts";
 import type { ShardState } from "../shard_state.ts";
 import { ClassicMembers, evictMembers } from "./classic_members.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
-import { JOINING_EPOCH, MemberState } from "./consumer_member.ts";
+import { JOINING_EPOCH } from "../reconciliation/member.ts";
 import {
   type ConsumerSettings,
   mayMigrate,
@@ -26,9 +26,10 @@ import { checkHeartbeat } from "./heartbeat_checks.ts";
 import { upgrade } from "./migrate.ts";
 import { randomMemberId } from "./random_member_id.ts";
 import { removal, removed } from "./remove_members.ts";
-import { SessionWatch } from "./session_watch.ts";
+import { SessionWatch } from "../reconciliation/session_watch.ts";
 import { expireCheckedTopics, notePatternAccess } from "./pattern_access.ts";
 import { groupMetadataRecord, targetEpochRecord } from "./consumer_records.ts";
+import type { ConsumerMember } from "./consumer_member.ts";
 
 interface GroupToJoin {
   readonly group: ConsumerGroup;
@@ -40,11 +41,21 @@ export class ConsumerGroups {
   /** Members of the classic protocol in KIP-848 consumer groups. */
   readonly classicMembers: ClassicMembers;
   readonly #settings: ConsumerSettings;
-  readonly #watch: SessionWatch;
+  readonly #watch: SessionWatch<ConsumerMember, ConsumerGroup>;
 
   constructor(settings: ConsumerSettings) {
     this.#settings = settings;
-    this.#watch = new SessionWatch(settings);
+    this.#watch = new SessionWatch({
+      groupClass: ConsumerGroup,
+      sessionTimeoutMs: (groupId, { classic }) =>
+        classic?.sessionTimeoutMs ??
+          settings.groupConfig(groupId)["consumer.session.timeout.ms"],
+      remove: (shard, group, memberIds) => {
+        shard.append(removal(settings, group, memberIds, shard.now()));
+        removed(settings, shard, group.groupId);
+      },
+      logger: settings.logger,
+    });
     this.classicMembers = new ClassicMembers(settings, this.#watch);
   }
 
@@ -102,14 +113,7 @@ export class ConsumerGroups {
         this.#watch.beginGroup(shard, group);
       }
       group.checkedTopics = rules.view.topics;
-      const { member, hasMoved } = decision!;
-      this.#watch.noteActivity(shard, group, member, {
-        rebalanceTimeout: member.state !== MemberState.UNREVOKED_PARTITIONS
-          ? "cancel"
-          : hasMoved
-          ? "restart"
-          : "start",
-      });
+      this.#watch.noteHeartbeat(shard, group, decision!);
     }
     return response;
   }

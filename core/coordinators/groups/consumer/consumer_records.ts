@@ -4,8 +4,12 @@
 // Source: Kafka's message schemas; observed on Kafka 3.9.
 
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import { type Assignment, topicPartitionsOf } from "./assignment.ts";
-import { assignmentEpochOf, type ConsumerMember } from "./consumer_member.ts";
+import {
+  type Assignment,
+  topicPartitionsOf,
+} from "../reconciliation/assignment.ts";
+import type { ConsumerMember } from "./consumer_member.ts";
+import { assignmentEpochOf } from "../reconciliation/member.ts";
 import { NO_ASSIGNMENT_TIMESTAMP } from "../assignment_interval.ts";
 
 /** A topic that some member subscribes to, as of the group's epoch. */

@@ -6,25 +6,28 @@
 // Source: KIP-848, "Supporting Online Consumer Group Upgrade"; observed on Kafka
 // 4.4.
 
-import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { JoinGroupRequest } from "../../../platform/wire/kafka/messages/join_group.ts";
 import { CONSUMER_PROTOCOL_TYPE } from "../classic/subscription.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import { filter, without } from "./assignment.ts";
+import { filter, without } from "../reconciliation/assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import {
   type ClassicSide,
   type ConsumerMember,
-  MemberState,
   newMember,
 } from "./consumer_member.ts";
+import { MemberState } from "../reconciliation/member.ts";
 import {
   currentRecord,
   memberRecord,
   memberTombstones,
   targetRecord,
 } from "./consumer_records.ts";
-import { knownMember, knownStaticMember } from "./admit_member.ts";
+import {
+  knownMember,
+  knownStaticMember,
+} from "../reconciliation/admit_member.ts";
 import type { Sender } from "./decide_heartbeat.ts";
 import { assignmentWaitMs, type ConsumerRules, settle } from "./settle.ts";
 import { byTopicId, parseSubscription } from "./embedded_protocol.ts";
@@ -153,34 +156,6 @@ export function mustRejoin(
     member.state === MemberState.UNREVOKED_PARTITIONS ||
     (member.state === MemberState.UNRELEASED_PARTITIONS &&
       hasWhatItWaitsFor(group, member));
-}
-
-/** Members that a LeaveGroup names, and the error code of each. */
-export function classicLeavers(
-  group: ConsumerGroup,
-  leaving: readonly {
-    readonly memberId: string;
-    readonly groupInstanceId: string | null;
-  }[],
-): { readonly memberIds: Set<string>; readonly errorCodes: number[] } {
-  const memberIds = new Set<string>();
-  const errorCodes = leaving.map(({ memberId, groupInstanceId }) => {
-    try {
-      // An administrator names a static member only by its instance id.
-      const member = memberId === "" && groupInstanceId !== null
-        ? group.staticMember(groupInstanceId)
-        : groupInstanceId === null
-        ? knownMember(group, memberId)
-        : knownStaticMember(group, { memberId, instanceId: groupInstanceId });
-      if (member === null) return ErrorCode.UNKNOWN_MEMBER_ID;
-      memberIds.add(member.memberId);
-      return ErrorCode.NONE;
-    } catch (error) {
-      if (error instanceof KafkaError) return error.code;
-      throw error;
-    }
-  });
-  return { memberIds, errorCodes };
 }
 
 function hasWhatItWaitsFor(

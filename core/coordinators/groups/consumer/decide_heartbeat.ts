@@ -11,14 +11,15 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import { admit } from "./admit_member.ts";
-import { assignmentOf, isSame, topicPartitionsOf } from "./assignment.ts";
-import type { ConsumerGroup } from "./consumer_group.ts";
+import { admit } from "../reconciliation/admit_member.ts";
 import {
-  type ConsumerMember,
-  hasSameSubscription,
-  JOINING_EPOCH,
-} from "./consumer_member.ts";
+  assignmentOf,
+  isSame,
+  topicPartitionsOf,
+} from "../reconciliation/assignment.ts";
+import type { ConsumerGroup } from "./consumer_group.ts";
+import { type ConsumerMember, hasSameSubscription } from "./consumer_member.ts";
+import { JOINING_EPOCH } from "../reconciliation/member.ts";
 import {
   currentRecord,
   memberRecord,

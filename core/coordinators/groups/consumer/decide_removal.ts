@@ -2,19 +2,17 @@
 
 import type { ConsumerGroupHeartbeatRequest } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import { NOTHING } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import {
-  MemberState,
-  NO_ASSIGNMENT_EPOCHS,
   STATIC_LEAVE_EPOCH,
-} from "./consumer_member.ts";
+  temporarilyLeft,
+} from "../reconciliation/member.ts";
 import {
   currentRecord,
   memberTombstones,
   targetEpochRecord,
 } from "./consumer_records.ts";
-import { knownMember, knownStaticMember } from "./admit_member.ts";
+import { senderOf } from "../reconciliation/admit_member.ts";
 import { nextEpoch, subscriptionsOf } from "./next_target.ts";
 import type { TopicsView } from "./topics_view.ts";
 
@@ -38,24 +36,13 @@ export function decideLeave(
   group: ConsumerGroup,
   request: ConsumerGroupHeartbeatRequest,
 ): Leaving {
-  const { memberId, instanceId, memberEpoch } = request;
-  const member = instanceId === null
-    ? knownMember(group, memberId)
-    : knownStaticMember(group, { memberId, instanceId });
+  const { memberId, memberEpoch } = request;
+  const member = senderOf(group, request);
   if (memberEpoch !== STATIC_LEAVE_EPOCH) return { kind: "gone", memberId };
   return {
     kind: "away",
     memberId,
-    records: [
-      currentRecord(group.groupId, {
-        ...member,
-        memberEpoch: STATIC_LEAVE_EPOCH,
-        previousMemberEpoch: member.memberEpoch,
-        state: MemberState.STABLE,
-        pendingRevocation: NOTHING,
-        assignmentEpochs: NO_ASSIGNMENT_EPOCHS,
-      }),
-    ],
+    records: [currentRecord(group.groupId, temporarilyLeft(member))],
   };
 }
 

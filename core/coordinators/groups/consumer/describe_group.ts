@@ -2,7 +2,7 @@
 
 import type { ConsumerGroupDescribeResponse } from "../../../platform/wire/kafka/messages/consumer_group_describe.ts";
 import type { ServerAssignor } from "../assignors/server_assignor.ts";
-import { type Assignment, together } from "./assignment.ts";
+import { type Assignment, together } from "../reconciliation/assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import type { ConsumerMember } from "./consumer_member.ts";
 import { preferredAssignor } from "./next_target.ts";

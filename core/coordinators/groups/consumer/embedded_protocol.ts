@@ -21,7 +21,7 @@ import {
   assignmentOf,
   NOTHING,
   type TopicPartitions,
-} from "./assignment.ts";
+} from "../reconciliation/assignment.ts";
 import type { TopicsView } from "./topics_view.ts";
 
 const VERSION_MAX = consumerProtocolSubscription.versions[1];

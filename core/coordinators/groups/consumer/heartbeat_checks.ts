@@ -9,8 +9,12 @@ import {
   JOINING_EPOCH,
   LEAVING_EPOCH,
   STATIC_LEAVE_EPOCH,
-} from "./consumer_member.ts";
+} from "../reconciliation/member.ts";
 import { parseTopicPattern } from "./topic_pattern.ts";
+import {
+  checkMemberFields,
+  rejectIf,
+} from "../reconciliation/member_checks.ts";
 
 /** From this version on, the member generates its own id. */
 const MEMBER_NAMES_ITSELF_SINCE = 1;
@@ -26,23 +30,10 @@ export function checkHeartbeat(
   },
 ): void {
   const { memberEpoch } = request;
-  rejectIf(request.groupId === "", "GroupId can't be empty.");
-  rejectIf(request.instanceId === "", "InstanceId can't be empty.");
-  rejectIf(request.rackId === "", "RackId can't be empty.");
-  rejectIf(
-    request.memberId === "" &&
-      (apiVersion >= MEMBER_NAMES_ITSELF_SINCE ||
-        memberEpoch !== JOINING_EPOCH),
-    "MemberId can't be empty.",
-  );
-  rejectIf(
-    memberEpoch < STATIC_LEAVE_EPOCH,
-    `There is no member epoch ${memberEpoch}.`,
-  );
-  rejectIf(
-    memberEpoch === STATIC_LEAVE_EPOCH && request.instanceId === null,
-    "Only a static member can leave temporarily: it must give its instance id.",
-  );
+  checkMemberFields(request, {
+    needsMemberId: apiVersion >= MEMBER_NAMES_ITSELF_SINCE ||
+      memberEpoch !== JOINING_EPOCH,
+  });
   if (memberEpoch === JOINING_EPOCH) checkJoin(request);
   if (memberEpoch === STATIC_LEAVE_EPOCH || memberEpoch === LEAVING_EPOCH) {
     return;
@@ -51,10 +42,6 @@ export function checkHeartbeat(
 }
 
 function checkJoin(request: ConsumerGroupHeartbeatRequest): void {
-  rejectIf(
-    request.rebalanceTimeoutMs === -1,
-    "A member that joins must give its rebalance timeout.",
-  );
   rejectIf(
     request.topicPartitions === null || request.topicPartitions.length > 0,
     "A member that joins must send an empty list of owned partitions.",
@@ -87,8 +74,4 @@ export function checkRegex(regex: string | null): void {
     "INVALID_REGULAR_EXPRESSION",
     `Cannot read the pattern "${regex}": ${parsed.reason}.`,
   );
-}
-
-function rejectIf(isBad: boolean, message: string): void {
-  if (isBad) throw new KafkaError("INVALID_REQUEST", message);
 }

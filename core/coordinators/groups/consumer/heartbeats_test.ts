@@ -14,7 +14,11 @@ import { decodeRecord, encodeRecord } from "../coordinator_record.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import type { Group } from "../group.ts";
 import { applyConsumerRecord } from "./apply_consumer_record.ts";
-import { type Assignment, assignmentOf, isWithin } from "./assignment.ts";
+import {
+  type Assignment,
+  assignmentOf,
+  isWithin,
+} from "../reconciliation/assignment.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import { decideHeartbeat, type Sender } from "./decide_heartbeat.ts";
 import { decideLeave, decideRemoval } from "./decide_removal.ts";

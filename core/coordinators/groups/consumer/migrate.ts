@@ -10,11 +10,8 @@ import type { CoordinatorRecord } from "../coordinator_record.ts";
 import type { Group } from "../group.ts";
 import { applyConsumerRecord } from "./apply_consumer_record.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
-import {
-  type ConsumerMember,
-  MemberState,
-  newMember,
-} from "./consumer_member.ts";
+import { type ConsumerMember, newMember } from "./consumer_member.ts";
+import { MemberState } from "../reconciliation/member.ts";
 import {
   currentRecord,
   groupMetadataRecord,

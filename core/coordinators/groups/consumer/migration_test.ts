@@ -44,7 +44,7 @@ import {
   syncGroupResponse,
 } from "../../../platform/wire/kafka/messages/sync_group.ts";
 import { Writer } from "../../../platform/wire/writer.ts";
-import { type Assignment, assignmentOf } from "./assignment.ts";
+import { type Assignment, assignmentOf } from "../reconciliation/assignment.ts";
 import {
   byTopicId,
   formatAssignment,

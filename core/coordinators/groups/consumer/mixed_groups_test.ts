@@ -20,7 +20,7 @@ import {
   leaveGroup,
   syncGroup,
 } from "../classic/classic_protocol.ts";
-import { assignmentOf } from "./assignment.ts";
+import { assignmentOf } from "../reconciliation/assignment.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import { formatAssignment, parseAssignment } from "./embedded_protocol.ts";
 

@@ -3,7 +3,11 @@
 
 import type { ServerAssignor } from "../assignors/server_assignor.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import { type Assignment, isSame, NOTHING } from "./assignment.ts";
+import {
+  type Assignment,
+  isSame,
+  NOTHING,
+} from "../reconciliation/assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import type { SubscribedTopic } from "./consumer_records.ts";
 import type { ConsumerMember } from "./consumer_member.ts";

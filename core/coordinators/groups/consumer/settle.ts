@@ -7,14 +7,18 @@ import { assert } from "../../../platform/base/assert.ts";
 import { remainingIntervalMs } from "../assignment_interval.ts";
 import type { ServerAssignor } from "../assignors/server_assignor.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import { type Assignment, filter, NOTHING } from "./assignment.ts";
+import {
+  type Assignment,
+  filter,
+  NOTHING,
+} from "../reconciliation/assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import {
   type ConsumerMember,
   hasSameSubscription,
   hasSameTopicNames,
-  JOINING_EPOCH,
 } from "./consumer_member.ts";
+import { JOINING_EPOCH } from "../reconciliation/member.ts";
 import { currentRecord } from "./consumer_records.ts";
 import {
   nextEpoch,
@@ -22,7 +26,7 @@ import {
   preferredAssignor,
   subscriptionsOf,
 } from "./next_target.ts";
-import { reconcile } from "./reconcile.ts";
+import { reconcile } from "../reconciliation/reconcile.ts";
 import type { Subscriptions, TopicsView } from "./topics_view.ts";
 
 /** The inputs from the broker's configuration, its clock and the cluster. */

@@ -4,7 +4,7 @@
 // Source: KIP-932.
 
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
-import { MemberDeadlines } from "../consumer/member_deadlines.ts";
+import { MemberDeadlines } from "../reconciliation/member_deadlines.ts";
 import type { CoordinatorRecord, RecordOf } from "../coordinator_record.ts";
 import { type Group, INITIAL_GROUP_EPOCH } from "../group.ts";
 

@@ -24,9 +24,9 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   assignmentEpochOf,
   type AssignmentEpochs,
-  type ConsumerMember,
+  type Member,
   MemberState,
-} from "./consumer_member.ts";
+} from "./member.ts";
 
 /** What a step depends on, besides the member. */
 interface ReconcileInput {
@@ -46,10 +46,10 @@ interface ReconcileInput {
  * @throws {KafkaError} FENCED_MEMBER_EPOCH if the member is in an unknown state and owns
  * more than it is known to.
  */
-export function reconcile(
-  member: ConsumerMember,
+export function reconcile<M extends Member>(
+  member: M,
   input: ReconcileInput,
-): ConsumerMember {
+): M {
   const { targetEpoch, owned } = input;
   switch (member.state) {
     case MemberState.STABLE:
@@ -75,10 +75,10 @@ export function reconcile(
   }
 }
 
-function step(
-  member: ConsumerMember,
+function step<M extends Member>(
+  member: M,
   { targetEpoch, target, owned, isHeld }: ReconcileInput,
-): ConsumerMember {
+): M {
   const kept = common(member.assigned, target);
   const toRevoke = without(member.assigned, target);
   if (toRevoke.size > 0 && (owned === null || overlaps(owned, toRevoke))) {
@@ -107,13 +107,13 @@ function step(
   });
 }
 
-function changed(
-  member: ConsumerMember,
+function changed<M extends Member>(
+  member: M,
   next: Pick<
-    ConsumerMember,
+    Member,
     "state" | "memberEpoch" | "assigned" | "pendingRevocation"
   >,
-): ConsumerMember {
+): M {
   // A member that has sent a heartbeat in its epoch has left the previous one for good.
   const isTheSame = next.state === member.state &&
     next.memberEpoch === member.memberEpoch &&
@@ -135,7 +135,7 @@ function changed(
 
 /** A partition keeps its epoch for as long as the member owns it without a break. */
 function nextAssignmentEpochs(
-  member: ConsumerMember,
+  member: Member,
   owned: Assignment,
   memberEpoch: number,
 ): AssignmentEpochs {

@@ -1,5 +1,6 @@
 // A member's current or target partitions, by topic id, in ascending order. Values are
-// immutable; operations return new ones.
+// immutable; operations return new ones. A streams group uses the same type for its
+// tasks, with other keys: see `streams/tasks.ts`.
 
 /** Partitions by topic id; each list ascending and not empty. */
 export type Assignment = ReadonlyMap<string, readonly number[]>;

@@ -3,11 +3,8 @@
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Assignment } from "./assignment.ts";
-import {
-  type ConsumerMember,
-  MemberState,
-  newMember,
-} from "./consumer_member.ts";
+import { type ConsumerMember, newMember } from "../consumer/consumer_member.ts";
+import { MemberState } from "./member.ts";
 import { reconcile } from "./reconcile.ts";
 
 const { STABLE, UNREVOKED_PARTITIONS, UNRELEASED_PARTITIONS } = MemberState;

@@ -3,14 +3,23 @@
 
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { GroupShard } from "../group_content.ts";
-import { ConsumerGroup } from "./consumer_group.ts";
-import { type ConsumerMember, MemberState } from "./consumer_member.ts";
-import type { ConsumerSettings } from "./consumer_settings.ts";
-import { removal, removed } from "./remove_members.ts";
+import { type Member, MemberState } from "./member.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
+import type { ReconcilingGroup } from "./reconciling_group.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
 
-/** Keeps these deadlines separate from those of a classic group with the same id. */
-const TIMER_PREFIX = "\0consumer:";
+/** What depends on the type of group. */
+interface WatchOptions<G, M> {
+  readonly groupClass: new (groupId: string) => G;
+  readonly sessionTimeoutMs: (groupId: string, member: M) => number;
+  /** Appends the records that remove members. @throws {KafkaError} As `Shard.append`. */
+  readonly remove: (
+    shard: GroupShard,
+    group: G,
+    memberIds: ReadonlySet<string>,
+  ) => void;
+  readonly logger: Logger;
+}
 
 /** How a request of a member affects its deadlines. */
 interface MemberActivity {
@@ -18,22 +27,24 @@ interface MemberActivity {
   readonly rebalanceTimeout: "restart" | "start" | "cancel" | "unchanged";
 }
 
-export class SessionWatch {
-  readonly #settings: ConsumerSettings;
+export class SessionWatch<M extends Member, G extends ReconcilingGroup<M>> {
+  readonly #options: WatchOptions<G, M>;
 
-  constructor(settings: ConsumerSettings) {
-    this.#settings = settings;
+  constructor(options: WatchOptions<G, M>) {
+    this.#options = options;
   }
 
   /** Starts the groups of a newly loaded shard: every member gets a full session timeout. */
   begin(shard: GroupShard): void {
     for (const group of shard.state.activeGroups.values()) {
-      if (group instanceof ConsumerGroup) this.beginGroup(shard, group);
+      if (group instanceof this.#options.groupClass) {
+        this.beginGroup(shard, group);
+      }
     }
   }
 
   /** Gives every member a full session timeout from now. */
-  beginGroup(shard: GroupShard, group: ConsumerGroup): void {
+  beginGroup(shard: GroupShard, group: G): void {
     for (const member of group.members.values()) {
       const isRevoking = member.state === MemberState.UNREVOKED_PARTITIONS;
       this.#note(shard, group, member, {
@@ -46,23 +57,38 @@ export class SessionWatch {
   /** Records that a member is alive. */
   noteActivity(
     shard: GroupShard,
-    group: ConsumerGroup,
-    member: ConsumerMember,
+    group: G,
+    member: M,
     activity: MemberActivity,
   ): void {
     this.#note(shard, group, member, activity);
     this.#arm(shard, group);
   }
 
+  /** Records a heartbeat. Each new revocation gets a full rebalance timeout. */
+  noteHeartbeat(
+    shard: GroupShard,
+    group: G,
+    { member, hasMoved }: { readonly member: M; readonly hasMoved: boolean },
+  ): void {
+    this.noteActivity(shard, group, member, {
+      rebalanceTimeout: member.state !== MemberState.UNREVOKED_PARTITIONS
+        ? "cancel"
+        : hasMoved
+        ? "restart"
+        : "start",
+    });
+  }
+
   #note(
     shard: GroupShard,
-    { groupId, deadlines }: ConsumerGroup,
-    { memberId, classic, rebalanceTimeoutMs }: ConsumerMember,
+    { groupId, deadlines }: G,
+    member: M,
     { rebalanceTimeout }: MemberActivity,
   ): void {
     const { monotonicMs } = shard.now();
-    const sessionMs = classic?.sessionTimeoutMs ??
-      this.#settings.groupConfig(groupId)["consumer.session.timeout.ms"];
+    const { memberId, rebalanceTimeoutMs } = member;
+    const sessionMs = this.#options.sessionTimeoutMs(groupId, member);
     deadlines.renew(memberId, monotonicMs + sessionMs);
     if (rebalanceTimeout === "unchanged") return;
     if (rebalanceTimeout === "start" && deadlines.expectsRelease(memberId)) {
@@ -76,9 +102,10 @@ export class SessionWatch {
     );
   }
 
-  #arm(shard: GroupShard, { groupId, deadlines }: ConsumerGroup): void {
+  #arm(shard: GroupShard, { type, groupId, deadlines }: G): void {
     shard.timers.ensure(
-      `${TIMER_PREFIX}${groupId}`,
+      // A group of another type may have had the same id, and its own timer.
+      `\0${type}:${groupId}`,
       deadlines.nextMs,
       () => this.#expire(shard, groupId),
     );
@@ -87,7 +114,7 @@ export class SessionWatch {
   /** Removes the members that have missed a deadline. */
   #expire(shard: GroupShard, groupId: string): void {
     const group = shard.state.groups.get(groupId);
-    if (!shard.isActive || !(group instanceof ConsumerGroup)) return;
+    if (!shard.isActive || !(group instanceof this.#options.groupClass)) return;
     const overdue = new Set(group.deadlines.overdue(shard.now().monotonicMs));
     if (overdue.size > 0) this.#end(shard, group, overdue);
     if (shard.state.groups.get(groupId) === group) this.#arm(shard, group);
@@ -95,15 +122,14 @@ export class SessionWatch {
 
   #end(
     shard: GroupShard,
-    group: ConsumerGroup,
+    group: G,
     overdue: ReadonlySet<string>,
   ): void {
     try {
-      shard.append(removal(this.#settings, group, overdue, shard.now()));
-      removed(this.#settings, shard, group.groupId);
+      this.#options.remove(shard, group, overdue);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      this.#settings.logger(
+      this.#options.logger(
         `Cannot remove ${overdue.size} timed-out members of group ` +
           `"${group.groupId}": ${error.message}`,
       );

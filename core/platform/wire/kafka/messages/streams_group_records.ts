@@ -2,11 +2,7 @@
 //
 // The version of a key is the record type.
 
-import {
-  type Infer,
-  message,
-  struct,
-} from "../../platform/wire/kafka/schema.ts";
+import { type Infer, message, struct } from "../schema.ts";
 
 export const streamsGroupMetadataKey = message({
   name: "StreamsGroupMetadataKey",

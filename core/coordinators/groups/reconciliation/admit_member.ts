@@ -3,22 +3,22 @@
 //
 // Source: KIP-848; observed on Kafka 4.4.
 
-import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import type { ConsumerGroupHeartbeatRequest } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import { type Assignment, isWithin } from "./assignment.ts";
-import type { ConsumerGroup } from "./consumer_group.ts";
-import {
-  type ConsumerMember,
-  JOINING_EPOCH,
-  newMember,
-  STATIC_LEAVE_EPOCH,
-} from "./consumer_member.ts";
-import { memberTombstones } from "./consumer_records.ts";
+import { JOINING_EPOCH, type Member, STATIC_LEAVE_EPOCH } from "./member.ts";
+import type { ReconcilingGroup } from "./reconciling_group.ts";
+
+/** The fields by which a heartbeat identifies its sender. */
+export interface MemberRequest {
+  readonly memberId: string;
+  readonly memberEpoch: number;
+  readonly instanceId: string | null;
+}
 
 /** The member that sent a heartbeat. */
-interface Admitted {
-  readonly member: ConsumerMember;
+export interface Admitted<M> {
+  readonly member: M;
   readonly isNew: boolean;
   /** Member id that a static member had before. */
   readonly replaced: string | null;
@@ -31,20 +31,18 @@ interface Admitted {
  * @throws {KafkaError} UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH,
  * FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID, GROUP_MAX_SIZE_REACHED.
  */
-export function admit(
-  group: ConsumerGroup,
-  request: ConsumerGroupHeartbeatRequest,
+export function admit<M extends Member>(
+  group: ReconcilingGroup<M>,
+  request: MemberRequest,
   { owned, sizeMax }: {
     readonly owned: Assignment | null;
     readonly sizeMax: number;
   },
-): Admitted {
+): Admitted<M> {
   const { memberId, memberEpoch, instanceId } = request;
   const there = group.members.get(memberId);
   if (memberEpoch !== JOINING_EPOCH) {
-    const member = instanceId === null
-      ? knownMember(group, memberId)
-      : knownStaticMember(group, { memberId, instanceId });
+    const member = senderOf(group, request);
     checkEpoch(member, memberEpoch, owned);
     return { member, isNew: false, replaced: null, records: [] };
   }
@@ -61,7 +59,7 @@ export function admit(
     );
   }
   return {
-    member: newMember(memberId),
+    member: group.newMember(memberId),
     isNew: true,
     replaced: null,
     records: [],
@@ -69,13 +67,13 @@ export function admit(
 }
 
 /** A static member comes back, perhaps under another member id. */
-function replace(
-  group: ConsumerGroup,
-  holder: ConsumerMember,
+function replace<M extends Member>(
+  group: ReconcilingGroup<M>,
+  holder: M,
   memberId: string,
-): Admitted {
+): Admitted<M> {
   // A classic protocol member does not announce a temporary leave.
-  if (holder.classic === null && holder.memberEpoch !== STATIC_LEAVE_EPOCH) {
+  if (!group.isClassic(holder) && holder.memberEpoch !== STATIC_LEAVE_EPOCH) {
     throw new KafkaError(
       "UNRELEASED_INSTANCE_ID",
       `Member ${holder.memberId} has the instance id "${holder.instanceId}" and has not left.`,
@@ -85,15 +83,25 @@ function replace(
     member: { ...holder, memberId, memberEpoch: 0, previousMemberEpoch: 0 },
     isNew: true,
     replaced: holder.memberId,
-    records: memberTombstones(group.groupId, holder.memberId),
+    records: group.memberTombstones(holder.memberId),
   };
 }
 
+/** The existing member that sent a request. @throws {KafkaError} UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
+export function senderOf<M extends Member>(
+  group: ReconcilingGroup<M>,
+  { memberId, instanceId }: MemberRequest,
+): M {
+  return instanceId === null
+    ? knownMember(group, memberId)
+    : knownStaticMember(group, { memberId, instanceId });
+}
+
 /** @throws {KafkaError} UNKNOWN_MEMBER_ID. */
-export function knownMember(
-  group: ConsumerGroup,
+export function knownMember<M extends Member>(
+  group: ReconcilingGroup<M>,
   memberId: string,
-): ConsumerMember {
+): M {
   const member = group.members.get(memberId);
   if (member !== undefined) return member;
   throw new KafkaError(
@@ -103,13 +111,13 @@ export function knownMember(
 }
 
 /** @throws {KafkaError} UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
-export function knownStaticMember(
-  group: ConsumerGroup,
+export function knownStaticMember<M extends Member>(
+  group: ReconcilingGroup<M>,
   { memberId, instanceId }: {
     readonly memberId: string;
     readonly instanceId: string;
   },
-): ConsumerMember {
+): M {
   const member = group.staticMember(instanceId);
   if (member === null) {
     throw new KafkaError(
@@ -129,7 +137,7 @@ export function knownStaticMember(
  * have missed the last response.
  */
 function checkEpoch(
-  member: ConsumerMember,
+  member: Member,
   received: number,
   owned: Assignment | null,
 ): void {
@@ -143,4 +151,32 @@ function checkEpoch(
     `Member ${member.memberId} is in epoch ${member.memberEpoch}, not ` +
       `${received}. It must abandon all its partitions and rejoin.`,
   );
+}
+
+/** Finds the members that a LeaveGroup request names, with an error code for each. */
+export function findLeavers(
+  group: ReconcilingGroup,
+  leaving: readonly {
+    readonly memberId: string;
+    readonly groupInstanceId: string | null;
+  }[],
+): { readonly memberIds: Set<string>; readonly errorCodes: number[] } {
+  const memberIds = new Set<string>();
+  const errorCodes = leaving.map(({ memberId, groupInstanceId }) => {
+    try {
+      // An administrator names a static member only by its instance id.
+      const member = memberId === "" && groupInstanceId !== null
+        ? group.staticMember(groupInstanceId)
+        : groupInstanceId === null
+        ? knownMember(group, memberId)
+        : knownStaticMember(group, { memberId, instanceId: groupInstanceId });
+      if (member === null) return ErrorCode.UNKNOWN_MEMBER_ID;
+      memberIds.add(member.memberId);
+      return ErrorCode.NONE;
+    } catch (error) {
+      if (error instanceof KafkaError) return error.code;
+      throw error;
+    }
+  });
+  return { memberIds, errorCodes };
 }
