@@ -194,6 +194,14 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   },
   ShareGroupHeartbeat: { needs: "Read Group, Describe Topic" },
   StopReplica: { needs: "ClusterAction Cluster" },
+  StreamsGroupDescribe: {
+    needs: "Describe Group",
+    note: "and Describe on its topics",
+  },
+  StreamsGroupHeartbeat: {
+    needs: "Read Group, Describe Topic",
+    note: "and Create on missing internal topics",
+  },
   SyncGroup: { needs: "Read Group" },
   TxnOffsetCommit: { needs: "Write TransactionalId, Read Group, Read Topic" },
   UndeleteTopic: {

@@ -15,6 +15,7 @@ import type { Partitions } from "../../replication/replicas/partitions.ts";
 import { createImplicitly, type TopicMaker } from "./internal_topic.ts";
 import type { AuditActor } from "../../platform/base/audit_event.ts";
 import type { Host } from "../../platform/host/host.ts";
+import type { CreateTopicOptions } from "../../replication/controller/cluster.ts";
 
 interface AutoCreator extends TopicMaker {
   readonly host: Pick<Host, "clock">;
@@ -99,6 +100,29 @@ export class AutoCreation {
     return this.#isKraftStyle && isRetried
       ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
       : ErrorCode.LEADER_NOT_AVAILABLE;
+  }
+
+  /**
+   * Creates an internal topic of a streams group, unless its creation is in progress or paused.
+   *
+   * @param takeQuota `false` postpones the creation to a retry.
+   * @throws {KafkaError} If the controller rejects it.
+   */
+  async create(
+    topic: CreateTopicOptions,
+    actor: AuditActor,
+    takeQuota: () => boolean,
+  ): Promise<void> {
+    const { name } = topic;
+    if (this.#isPaused(name) || this.#creating.has(name) || !takeQuota()) {
+      return;
+    }
+    this.#creating.add(name);
+    try {
+      await createImplicitly(this.#broker, topic, actor);
+    } finally {
+      this.#creating.delete(name);
+    }
   }
 
   get #isKraftStyle(): boolean {

@@ -8,6 +8,7 @@ import { kraftSettings } from "../../platform/config/broker/kraft_settings.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { UpdateFeaturesRequest } from "../../platform/wire/kafka/messages/update_features.ts";
 import type { Failure } from "./error_response.ts";
+import { STREAMS_FEATURE } from "../../replication/metadata/limited_brokers.ts";
 
 interface Feature {
   readonly name: string;
@@ -20,7 +21,7 @@ interface Feature {
 /** The `metadata.version` of Kafka 4.4, whose API versions kq serves. */
 const METADATA_VERSION = 33;
 
-/** The levels have never changed. */
+/** No request can change the levels. */
 export const FEATURES_EPOCH = 0;
 
 /** Clients that use an older version of ApiVersions fail on a minimum level of 0. */
@@ -30,10 +31,14 @@ function fixed(name: string, level: number, minLevel = 1): Feature {
   return { name, minLevel, maxLevel: level, level };
 }
 
-function featuresOf(config: BrokerConfig): Feature[] {
+function featuresOf(
+  config: BrokerConfig,
+  supportsStreamsGroups: boolean,
+): Feature[] {
   const features = [
     fixed("group.version", 1),
     fixed("share.version", 2),
+    { ...fixed(STREAMS_FEATURE, 1), level: +supportsStreamsGroups },
     fixed("transaction.version", 2),
   ];
   // Tools take `metadata.version` to mean that the cluster has no ZooKeeper.
@@ -48,8 +53,12 @@ function featuresOf(config: BrokerConfig): Feature[] {
 }
 
 /** The feature fields of an ApiVersions response. */
-export function featureFields(config: BrokerConfig, apiVersion: number) {
-  const features = featuresOf(config);
+export function featureFields(
+  config: BrokerConfig,
+  apiVersion: number,
+  supportsStreamsGroups = true,
+) {
+  const features = featuresOf(config, supportsStreamsGroups);
   return {
     supportedFeatures: features
       .filter(({ minLevel, level }) =>
@@ -74,8 +83,9 @@ export function featureFields(config: BrokerConfig, apiVersion: number) {
 export function updateFeatures(
   { featureUpdates }: UpdateFeaturesRequest,
   config: BrokerConfig,
+  supportsStreamsGroups = true,
 ) {
-  const features = featuresOf(config);
+  const features = featuresOf(config, supportsStreamsGroups);
   for (const { feature: name, maxVersionLevel: wanted } of featureUpdates) {
     const feature = features.find((each) => each.name === name);
     if (wanted === (feature?.level ?? 0)) continue;
@@ -99,6 +109,9 @@ export function updateFeaturesFailure(failure: Failure) {
 
 function whyFixed(feature: Feature | undefined): string {
   if (feature === undefined) return "kq does not support this feature.";
+  if (feature.name === STREAMS_FEATURE) {
+    return "it is 1 as soon as all brokers support streams groups.";
+  }
   return feature.name === "kraft.version"
     ? "it is 1 with controller.quorum.bootstrap.servers and 0 with " +
       "controller.quorum.voters; change that setting and restart the nodes."

@@ -1,6 +1,6 @@
 // Attributes new groups and rebalances to the clients whose requests cause them.
 
-import { ConsumerGroup } from "../../coordinators/groups/consumer/consumer_group.ts";
+import { ReconcilingGroup } from "../../coordinators/groups/reconciliation/reconciling_group.ts";
 import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import type { RequestContext, ServedApi } from "../api/context.ts";
 import type { ClientName } from "../common/top_clients.ts";
@@ -12,6 +12,7 @@ export const GROUP_APIS: ReadonlySet<number> = new Set([
   apiKeys.LeaveGroup,
   apiKeys.ConsumerGroupHeartbeat,
   apiKeys.ShareGroupHeartbeat,
+  apiKeys.StreamsGroupHeartbeat,
 ]);
 
 interface GroupRequest {
@@ -21,9 +22,9 @@ interface GroupRequest {
 }
 
 const SETTLED = ["Stable", "CompletingRebalance"];
-/** A KIP-848 group's changes within this time count once, so that members that start together are not reported. */
+/** A consumer or streams group's changes within this time count once, so that members that start together are not reported. */
 const ONE_REBALANCE_MS = 1000;
-const rebalancedMs = new WeakMap<ConsumerGroup, number>();
+const rebalancedMs = new WeakMap<ReconcilingGroup, number>();
 
 /** Runs a handler, which changes its group before its first wait. */
 export function watchingGroup(
@@ -43,12 +44,12 @@ export function watchingGroup(
   const find = () => shard?.state.groups.get(groupId);
   const group = find();
   const stateBefore = group?.stateName ?? "";
-  const epochBefore = group instanceof ConsumerGroup ? group.groupEpoch : 0;
+  const epochBefore = group instanceof ReconcilingGroup ? group.groupEpoch : 0;
   const response = api.handle(request, context);
   const { strain } = monitoring.parts;
   if (group === undefined) {
     if (find() !== undefined) strain.count("groups", client);
-  } else if (group instanceof ConsumerGroup) {
+  } else if (group instanceof ReconcilingGroup) {
     // Compares epochs, because the state is Reconciling both during a storm and while a static member restarts.
     const affectsOthers = stateBefore !== "Empty" && group.members.size > 0;
     if (
@@ -65,7 +66,7 @@ export function watchingGroup(
   return response;
 }
 
-function isNewRebalance(group: ConsumerGroup, nowMs: number): boolean {
+function isNewRebalance(group: ReconcilingGroup, nowMs: number): boolean {
   if (nowMs - (rebalancedMs.get(group) ?? -Infinity) < ONE_REBALANCE_MS) {
     return false;
   }

@@ -19,6 +19,8 @@ import {
 import { type HandlerContext, serve, type ServedApi } from "../api/context.ts";
 import { featureFields, FEATURES_EPOCH } from "../common/feature_levels.ts";
 import { shareApis } from "./share_groups/apis.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 
 /**
  * Builds the row for ApiVersions.
@@ -26,11 +28,16 @@ import { shareApis } from "./share_groups/apis.ts";
  * @param served All rows, this one included; read at each request.
  */
 export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
-  const ranges = (softwareName: string, isMixed: boolean) =>
+  const ranges = (
+    softwareName: string,
+    { isMixed, supportsStreamsGroups }: ClusterMembership,
+  ) =>
     apiRanges(
-      // Share consumers check the APIs, not the feature.
+      // Share consumers and Kafka Streams check the APIs, not the feature.
       served().filter(({ key }) =>
-        !isMixed || !shareApis.some((api) => api.key === key)
+        key === apiKeys.StreamsGroupHeartbeat
+          ? supportsStreamsGroups
+          : !isMixed || !shareApis.some((api) => api.key === key)
       ),
       softwareName,
     );
@@ -41,7 +48,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
       request,
       { apiVersion, connection, broker }: HandlerContext<"clusterId">,
     ) => {
-      const { brokerId: nodeId, clusterId, cluster: { isMixed } } = broker;
+      const { brokerId: nodeId, clusterId, cluster } = broker;
       checkApiVersionsRequest(request, apiVersion, { nodeId, clusterId });
       if (apiVersion >= SOFTWARE_NAME_SINCE) {
         connection.clientSoftwareName = request.clientSoftwareName;
@@ -50,19 +57,23 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
       connection.login?.onApiVersionsSent();
       return {
         errorCode: ErrorCode.NONE,
-        apiKeys: ranges(connection.clientSoftwareName, isMixed),
+        apiKeys: ranges(connection.clientSoftwareName, cluster),
         exceededLimit: connection.exceededLimit ?? "",
         // A client that has seen a feature uses it with all brokers.
-        ...isMixed
+        ...cluster.isMixed
           ? { finalizedFeaturesEpoch: FEATURES_EPOCH }
-          : featureFields(broker.config, apiVersion),
+          : featureFields(
+            broker.config,
+            apiVersion,
+            cluster.supportsStreamsGroups,
+          ),
       };
     },
     failure: ({ errorCode }, _request, { broker }) => ({
       errorCode,
       // Only a client that used too high a version needs the supported range.
       apiKeys: errorCode === ErrorCode.UNSUPPORTED_VERSION
-        ? ranges("", broker.cluster.isMixed)
+        ? ranges("", broker.cluster)
         : [],
     }),
   });

@@ -72,6 +72,8 @@ import { saslAuthenticate } from "./security/sasl_authenticate.ts";
 import { saslHandshake } from "./security/sasl_handshake.ts";
 import { shareApis } from "./share_groups/apis.ts";
 import { stopReplica } from "./controller/stop_replica.ts";
+import { streamsGroupDescribe } from "./groups/streams_group_describe.ts";
+import { streamsGroupHeartbeat } from "./groups/streams_group_heartbeat.ts";
 import { syncGroup } from "./groups/sync_group.ts";
 import { txnOffsetCommit } from "./transactions/txn_offset_commit.ts";
 import { updateMetadata } from "./controller/update_metadata.ts";
@@ -118,6 +120,8 @@ const CORE_APIS: readonly ServedApi[] = [
   offsetDelete,
   consumerGroupHeartbeat,
   consumerGroupDescribe,
+  streamsGroupHeartbeat,
+  streamsGroupDescribe,
   ...shareApis,
   ...controllerApis,
   describeClientQuotas,

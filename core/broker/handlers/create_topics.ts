@@ -30,7 +30,7 @@ import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { mayCreateTopic } from "../auth/topic_creation.ts";
 
-type Uses =
+export type Uses =
   | "configLayers"
   | "listenerTls"
   | "log"
@@ -99,9 +99,7 @@ async function createOne(
     if (!mayCreateTopic(authorizer, topic.name)) {
       throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
     }
-    checkName(topic.name, context, taken);
-    const config = configOf(topic, broker);
-    const shape = shapeOf(topic, context);
+    const { config, ...shape } = checkedTopic(topic, context, taken);
     if (!request.validateOnly) {
       countMutations(
         context,
@@ -111,7 +109,6 @@ async function createOne(
     }
     const created = await broker.cluster.createTopic({
       ...shape,
-      name: topic.name,
       config,
       validateOnly: request.validateOnly,
       timeoutMs: Math.max(0, request.timeoutMs),
@@ -153,6 +150,22 @@ async function createOne(
       ...isHidden && { topicConfigErrorCode: failure.errorCode },
     };
   }
+}
+
+/**
+ * Validates a topic to create, and fills in the broker's defaults.
+ *
+ * @param taken The names that are created together with it; its own is added.
+ * @throws {KafkaError} If its name, settings or shape are invalid.
+ */
+export function checkedTopic(
+  topic: TopicRequest,
+  context: HandlerContext<Uses>,
+  taken: Set<string>,
+): CreateTopicOptions & { readonly config: Map<string, string> } {
+  checkName(topic.name, context, taken);
+  const config = configOf(topic, context.broker);
+  return { name: topic.name, config, ...shapeOf(topic, context) };
 }
 
 /**

@@ -13,6 +13,9 @@ import { coordinatedGroups } from "./group_mbeans.ts";
 import { decodeAssignment } from "../../client/group/consumer_protocol.ts";
 import { ClassicGroup } from "../../coordinators/groups/classic/classic_group.ts";
 import { ConsumerGroup } from "../../coordinators/groups/consumer/consumer_group.ts";
+import { inputPartitionsOf } from "../../coordinators/groups/streams/endpoints.ts";
+import { StreamsGroup } from "../../coordinators/groups/streams/streams_group.ts";
+import { taskListsOf } from "../../coordinators/groups/streams/tasks.ts";
 
 /** A group's position in one partition. */
 export interface Position {
@@ -127,6 +130,18 @@ export function assignments(
           topic: cluster.image.topicsById.get(id)?.name ?? id,
           count: [...partitions].length,
         })),
+    );
+  }
+  if (group instanceof StreamsGroup && group.configured !== null) {
+    const { members, configured } = group;
+    return Array.from(
+      members.values(),
+      ({ assigned }) =>
+        inputPartitionsOf(taskListsOf(assigned).activeTasks, configured)
+          .map(({ topic, partitions }) => ({
+            topic,
+            count: partitions.length,
+          })),
     );
   }
   if (!(group instanceof ClassicGroup) || group.protocolType !== "consumer") {

@@ -1,4 +1,4 @@
-// Batches the changes of a consumer or share group: its assignor runs at most once in each
+// Batches the changes of a consumer, share or streams group: its assignor runs at most once in each
 // assignment interval, however many members join or leave.
 //
 // Source: KIP-1263.

@@ -55,6 +55,20 @@ import {
 } from "./offset_record.ts";
 import { Reader } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
+import {
+  streamsGroupCurrentMemberAssignmentKey,
+  streamsGroupCurrentMemberAssignmentValue,
+  streamsGroupMemberMetadataKey,
+  streamsGroupMemberMetadataValue,
+  streamsGroupMetadataKey,
+  streamsGroupMetadataValue,
+  streamsGroupTargetAssignmentMemberKey,
+  streamsGroupTargetAssignmentMemberValue,
+  streamsGroupTargetAssignmentMetadataKey,
+  streamsGroupTargetAssignmentMetadataValue,
+  streamsGroupTopologyKey,
+  streamsGroupTopologyValue,
+} from "../../platform/wire/kafka/messages/streams_group_records.ts";
 
 /** `keyVersion` identifies a record's kind; `valueVersion` is the one written. */
 const kinds = {
@@ -146,6 +160,42 @@ const kinds = {
     keyVersion: 16,
     key: consumerGroupRegularExpressionKey,
     value: consumerGroupRegularExpressionValue,
+    valueVersion: 0,
+  },
+  streamsGroupMetadata: {
+    keyVersion: 17,
+    key: streamsGroupMetadataKey,
+    value: streamsGroupMetadataValue,
+    valueVersion: 0,
+  },
+  streamsGroupMemberMetadata: {
+    keyVersion: 19,
+    key: streamsGroupMemberMetadataKey,
+    value: streamsGroupMemberMetadataValue,
+    valueVersion: 0,
+  },
+  streamsGroupTargetAssignmentMetadata: {
+    keyVersion: 20,
+    key: streamsGroupTargetAssignmentMetadataKey,
+    value: streamsGroupTargetAssignmentMetadataValue,
+    valueVersion: 0,
+  },
+  streamsGroupTargetAssignmentMember: {
+    keyVersion: 21,
+    key: streamsGroupTargetAssignmentMemberKey,
+    value: streamsGroupTargetAssignmentMemberValue,
+    valueVersion: 0,
+  },
+  streamsGroupCurrentMemberAssignment: {
+    keyVersion: 22,
+    key: streamsGroupCurrentMemberAssignmentKey,
+    value: streamsGroupCurrentMemberAssignmentValue,
+    valueVersion: 0,
+  },
+  streamsGroupTopology: {
+    keyVersion: 23,
+    key: streamsGroupTopologyKey,
+    value: streamsGroupTopologyValue,
     valueVersion: 0,
   },
 } as const;

@@ -35,6 +35,7 @@ import { ShareGroups } from "./share/share_groups.ts";
 import type { ShareStateAdmin } from "./share/share_offsets.ts";
 import type { ShardState } from "./shard_state.ts";
 import { type ChangedTopics, TopicDeletions } from "./topic_deletions.ts";
+import { StreamsGroups } from "./streams/streams_groups.ts";
 
 /** Groups whose offsets are checked for expiry in one step. */
 const GROUPS_PER_STEP = 20;
@@ -69,6 +70,7 @@ export class GroupCoordinator {
   /** The KIP-848 consumer groups. */
   readonly consumer: ConsumerGroups;
   readonly share: ShareGroups;
+  readonly streams: StreamsGroups;
   readonly #options: GroupCoordinatorOptions;
   readonly #shards: Shards<ShardState, CoordinatorRecord>;
   readonly #deletions: TopicDeletions;
@@ -106,6 +108,13 @@ export class GroupCoordinator {
       shardOf: (groupId) => this.shardOf(groupId),
       beginClassic: (shard, group, options) =>
         this.#beginClassic(shard, group, options),
+      logger,
+    });
+    this.streams = new StreamsGroups({
+      config,
+      groupConfig: (groupId) => this.groupConfig(groupId),
+      view: topics,
+      shardOf: (groupId) => this.shardOf(groupId),
       logger,
     });
     this.share = new ShareGroups({
@@ -255,6 +264,7 @@ export class GroupCoordinator {
     }
     this.consumer.begin(shard);
     this.share.begin(shard);
+    this.streams.begin(shard);
   }
 
   #beginClassic(

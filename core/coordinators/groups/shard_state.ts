@@ -17,6 +17,10 @@ import {
   isShareRecord,
   ShareGroup,
 } from "./share/share_group.ts";
+import {
+  applyStreamsRecord,
+  isStreamsRecord,
+} from "./streams/apply_streams_record.ts";
 
 type OffsetKey = RecordOf<"offsetCommit">["key"];
 type OffsetValue = NonNullable<RecordOf<"offsetCommit">["value"]>;
@@ -37,6 +41,7 @@ export class ShardState {
     if (record.kind === "offsetCommit") return this.#applyOffset(record);
     if (record.kind === "groupMetadata") this.#applyGroup(record);
     else if (isShareRecord(record)) applyShareRecord(this.groups, record);
+    else if (isStreamsRecord(record)) applyStreamsRecord(this.groups, record);
     else applyConsumerRecord(this.groups, record);
     this.reindex("group" in record.key ? record.key.group : record.key.groupId);
   }

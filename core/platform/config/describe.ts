@@ -12,6 +12,7 @@ import {
 import {
   effectiveGroupConfig,
   groupConfig,
+  INTERNAL_GROUP_SETTINGS,
   KQ_GROUP_SETTINGS,
 } from "./group/group_config.ts";
 import { defaultText } from "./broker/release_defaults.ts";
@@ -111,14 +112,15 @@ export function describeTopicConfig(
   return entries;
 }
 
-/** The settings of a group. Those that Apache Kafka lacks are shown only if set. */
+/** The settings of a group. Those that Apache Kafka lacks or hides are shown only if set. */
 export function describeGroupConfig(
   overrides: ReadonlyMap<string, string>,
   layers: BrokerConfigLayers,
 ): ConfigEntry[] {
   const config = effectiveGroupConfig(effectiveBrokerConfig(layers), overrides);
+  const hidden = [...KQ_GROUP_SETTINGS, ...INTERNAL_GROUP_SETTINGS];
   return groupConfig.keys
-    .filter((name) => !KQ_GROUP_SETTINGS.includes(name) || overrides.has(name))
+    .filter((name) => !hidden.includes(name) || overrides.has(name))
     .map((name) => {
       const row: ConfigRow = groupConfig.row(name)!;
       const behind = row.synonyms?.[0];

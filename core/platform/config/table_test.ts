@@ -14,6 +14,7 @@ import { formatValue } from "./value.ts";
 import { brokerRowsRepair } from "./broker/broker_config_repair.ts";
 import { ASSERTION_ROWS } from "./client/assertion_rows.ts";
 import { clientRowsPem } from "./client/client_config_pem.ts";
+import { brokerRowsStreams } from "./broker/broker_config_streams.ts";
 
 interface KafkaRow {
   readonly name: string;
@@ -129,7 +130,7 @@ const NOT_SHOWN_THERE = [
   "group.consumer.assignor.offload.enable",
   "group.coordinator.cached.buffer.max.bytes",
   "remote.log.manager.follower.thread.pool.size",
-  "group.streams.assignment.interval.ms",
+  ...Object.keys(brokerRowsStreams),
   "group.streams.assignor.offload.enable",
   "follower.fetch.last.tiered.offset.enable",
   "log.remote.copy.lag.bytes",

@@ -7,6 +7,7 @@ import { registerBroker } from "../metadata/registration.ts";
 import { brokerPath, encodeBroker } from "../metadata/znode_layout.ts";
 import type { ZnodeOperation } from "../../platform/coordination/znode_client.ts";
 import { prepareStart, type StorageReport } from "../metadata/broker_start.ts";
+import { STREAMS_FEATURE } from "../metadata/limited_brokers.ts";
 
 const REGISTRATION_TIMEOUT_MS = 30_000;
 
@@ -95,7 +96,10 @@ export class BrokerZnode {
     return {
       endpoints: this.#endpoints,
       rack,
-      features,
+      features: {
+        [STREAMS_FEATURE]: { minVersion: 1, maxVersion: 1 },
+        ...features,
+      },
       jmxPort,
       directories,
       isKq: true,

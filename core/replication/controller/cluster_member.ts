@@ -24,7 +24,11 @@ import {
   readClientEntity,
 } from "../metadata/entity_admin.ts";
 import type { IsrProposal } from "./isr/decide_isr_change.ts";
-import { ApacheBrokers } from "../metadata/apache_brokers.ts";
+import {
+  APACHE_KAFKA,
+  LimitedBrokers,
+  WITHOUT_STREAMS_GROUPS,
+} from "../metadata/limited_brokers.ts";
 import { electLeader } from "./election/elect_leaders.ts";
 import { reportLostDirectory } from "../metadata/log_dir_events.ts";
 import { MetadataFollower } from "../metadata/metadata_follower.ts";
@@ -77,7 +81,8 @@ class ClusterMember implements ClusterMembership {
   readonly #follower: MetadataFollower;
   readonly #controller: Controller;
   readonly #news: ControllerUpdates;
-  readonly #foreign: ApacheBrokers;
+  readonly #foreign: LimitedBrokers;
+  readonly #withoutStreamsGroups: LimitedBrokers;
   readonly #imageListeners = new Set<ImageListener>();
   readonly #lostListeners = new Set<() => void>();
   /** Callbacks that wait for the image to show a change. */
@@ -103,7 +108,11 @@ class ClusterMember implements ClusterMembership {
     const logger = options.logger ?? (() => {});
     const onFailure = (error: unknown) => this.#lost(error);
     const { host, znodes } = options;
-    this.#foreign = new ApacheBrokers(znodes);
+    this.#foreign = new LimitedBrokers(znodes, APACHE_KAFKA);
+    this.#withoutStreamsGroups = new LimitedBrokers(
+      znodes,
+      WITHOUT_STREAMS_GROUPS,
+    );
     this.#follower = new MetadataFollower({
       clock: host.clock,
       znodes,
@@ -229,7 +238,10 @@ class ClusterMember implements ClusterMembership {
         options.reservedBrokerIdMax ?? RESERVED_BROKER_ID_MAX,
       );
     const member = new ClusterMember(options, { brokerId, clusterId });
-    await member.#foreign.read();
+    await Promise.all([
+      member.#foreign.read(),
+      member.#withoutStreamsGroups.read(),
+    ]);
     if (options.beforeJoining !== undefined) {
       await member.#follower.start();
       await options.beforeJoining(member);
@@ -252,6 +264,10 @@ class ClusterMember implements ClusterMembership {
 
   get isMixed(): boolean {
     return this.#foreign.areIn(this.image);
+  }
+
+  get supportsStreamsGroups(): boolean {
+    return !this.isMixed && !this.#withoutStreamsGroups.areIn(this.image);
   }
 
   get isFenced(): boolean {
@@ -466,7 +482,10 @@ class ClusterMember implements ClusterMembership {
   }
 
   #imageChanged(image: ClusterImage, before: ClusterImage): void {
-    if (image.brokers !== before.brokers) void this.#foreign.meet(image);
+    if (image.brokers !== before.brokers) {
+      void this.#foreign.meet(image);
+      void this.#withoutStreamsGroups.meet(image);
+    }
     for (const run of [...this.#imageListeners]) run(image, before);
   }
 

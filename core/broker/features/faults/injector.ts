@@ -13,7 +13,7 @@ import { isOfFollower } from "../../quotas/client_throttle.ts";
 import { ClassicGroup } from "../../../coordinators/groups/classic/classic_group.ts";
 import { leaveGroup } from "../../../coordinators/groups/classic/classic_protocol.ts";
 import { rebalanceClassic } from "../../../coordinators/groups/classic/take_step.ts";
-import { ConsumerGroup } from "../../../coordinators/groups/consumer/consumer_group.ts";
+import { ReconcilingGroup } from "../../../coordinators/groups/reconciliation/reconciling_group.ts";
 import { type Host, sleep } from "../../../platform/host/host.ts";
 import {
   FINAL_EPOCH,
@@ -208,7 +208,7 @@ function parseOperation(request: unknown): FaultOperation {
   return invalid("expected a fault operation as JSON");
 }
 
-/** KIP-848 groups have no group-wide rebalance: their members are fenced and rejoin. */
+/** Consumer and streams groups have no group-wide rebalance: their members are fenced and rejoin. */
 function rebalanceOf(
   { groups }: BrokerView<"groups">,
   groupId: string,
@@ -218,7 +218,7 @@ function rebalanceOf(
   if (group instanceof ClassicGroup && !group.isEmpty) {
     return () => rebalanceClassic(groups, shard, group);
   }
-  if (group instanceof ConsumerGroup && !group.isEmpty) {
+  if (group instanceof ReconcilingGroup && !group.isEmpty) {
     const members = [...group.members.keys()]
       .map((memberId) => ({ memberId, groupInstanceId: null }));
     return () => leaveGroup(groups, groupId, members);

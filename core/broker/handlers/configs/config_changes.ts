@@ -34,6 +34,8 @@ import {
   withSealedPasswords,
 } from "../../config/listener_overrides.ts";
 import { checkOnlyUncordons, checkOtherNode } from "./other_node.ts";
+import { checkStreamsOverrides } from "../../../platform/config/group/streams_checks.ts";
+import { WARN } from "../../../platform/base/logger.ts";
 
 type Uses = "configLayers" | "listenerTls" | "log" | "tiered";
 
@@ -333,7 +335,13 @@ function checkOverrides(
   }
   if (target.kind === "group") {
     try {
-      return checkGroupOverrides(broker.config, withOwner(wanted, null));
+      checkGroupOverrides(broker.config, withOwner(wanted, null));
+      for (
+        const line of checkStreamsOverrides(broker.config, wanted, current)
+      ) {
+        broker.logger(`Group "${target.name}": ${line}`, WARN);
+      }
+      return;
     } catch (error) {
       throw rejection(error, "INVALID_CONFIG");
     }

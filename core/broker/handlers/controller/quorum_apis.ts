@@ -102,7 +102,10 @@ const features = serve(updateFeaturesRequest, updateFeaturesResponse, {
   versions: [0, 2],
   requires: [["Alter", "Cluster"]],
   handle: (request, { broker }: HandlerContext<"quorum">) => {
-    if (!broker.cluster.isMixed) return updateFeatures(request, broker.config);
+    const { isMixed, supportsStreamsGroups } = broker.cluster;
+    if (!isMixed) {
+      return updateFeatures(request, broker.config, supportsStreamsGroups);
+    }
     throw new KafkaError(
       "FEATURE_UPDATE_FAILED",
       "Features are off while the cluster has Apache Kafka brokers.",

@@ -22,7 +22,10 @@ export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
     context: HandlerContext<"groups">,
   ) => {
     const { broker, authorizer } = context;
-    const states = filterOf(statesFilter);
+    // Kafka's filter calls the state NotReady "not_ready".
+    const states = filterOf(
+      statesFilter.map((name) => name.replace(/^not_ready$/i, "NotReady")),
+    );
     const types = filterOf(typesFilter);
     const seesAll = authorizer.sees("Describe", "Cluster", CLUSTER_NAME);
     let errorCode: number = ErrorCode.NONE;

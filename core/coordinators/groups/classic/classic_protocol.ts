@@ -19,6 +19,7 @@ import { heartbeat, leave } from "./membership.ts";
 import { sync } from "./sync.ts";
 import { takeStep } from "./take_step.ts";
 import { Caller } from "../caller.ts";
+import { StreamsGroup } from "../streams/streams_group.ts";
 
 /** First version of JoinGroup in which a new member gets its id and joins again. */
 const MEMBER_ID_SINCE = 4;
@@ -49,7 +50,10 @@ export function joinGroup(
     );
   }
   const { memberId, groupInstanceId } = request;
-  if (shard.state.groups.get(request.groupId)?.type === "share") {
+  const found = shard.state.groups.get(request.groupId);
+  if (
+    found?.type === "share" || (found?.type === "streams" && !found.isEmpty)
+  ) {
     return rejectedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId);
   }
   const group = groupToJoin(shard, request.groupId, memberId === "");
@@ -181,6 +185,10 @@ export function leaveGroup(
   if (newer !== null) {
     return coordinator.consumer.classicMembers.leave(shard, newer, leaving);
   }
+  const found = shard.state.groups.get(groupId);
+  if (found instanceof StreamsGroup) {
+    return coordinator.streams.removeMembers(shard, found, leaving);
+  }
   const group = classicGroup(shard, groupId);
   if (group === null) return leaving.map(() => ErrorCode.UNKNOWN_MEMBER_ID);
   let codes: number[] = [];
@@ -190,7 +198,7 @@ export function leaveGroup(
   return codes;
 }
 
-/** `null` if a member names a group that does not exist. An empty KIP-848 consumer group is removed. */
+/** `null` if a member names a group that does not exist. An empty consumer or streams group is removed. */
 function groupToJoin(
   shard: GroupShard,
   groupId: string,
@@ -213,7 +221,7 @@ function groupToJoin(
   return classicGroup(shard, groupId);
 }
 
-/** `null` if there is none, or it is a KIP-848 consumer group. */
+/** `null` if there is none, or it has another type. */
 function classicGroup(shard: GroupShard, groupId: string): ClassicGroup | null {
   const group = shard.state.groups.get(groupId);
   return group instanceof ClassicGroup ? group : null;

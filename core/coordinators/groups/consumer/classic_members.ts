@@ -39,8 +39,8 @@ import type { ConsumerMember } from "./consumer_member.ts";
 const MEMBER_ID_SINCE = 4;
 
 /**
- * A classic group has become a KIP-848 consumer group: members that are waiting must
- * join that one.
+ * A classic group has become a consumer or streams group: members that are waiting must
+ * join again.
  */
 export function evictMembers(group: ClassicGroup): void {
   const errorCode = ErrorCode.REBALANCE_IN_PROGRESS;

@@ -9,6 +9,7 @@ import { httpListeners } from "./http_listeners.ts";
 import { kraftSettings } from "./kraft_settings.ts";
 import { brokerListeners, isDedicatedController } from "./listeners.ts";
 import { baseKey } from "./listener_keys.ts";
+import { effectiveGroupConfig, STREAMS_LIMITS } from "../group/group_config.ts";
 
 /** The data directories of a broker, in order. */
 export function dataDirectories(config: BrokerConfig): string[] {
@@ -295,6 +296,18 @@ export function doubtfulSettings(config: BrokerConfig): string[] {
       `group.min.session.timeout.ms (${shortest}) is more than ` +
         `group.max.session.timeout.ms (${longest}): no consumer of the ` +
         "classic protocol can join a group",
+    );
+  }
+  const ofGroups = effectiveGroupConfig(config, new Map());
+  for (const [key, minKey, maxKey] of STREAMS_LIMITS) {
+    if (key === "streams.num.warmup.replicas") continue;
+    const [value, used] = [config[`group.${key}`], ofGroups[key]];
+    if (value === used) continue;
+    const limit = value < used
+      ? `less than ${minKey ?? 0}`
+      : `more than ${maxKey}`;
+    doubts.push(
+      `group.${key} (${value}) is ${limit}: streams groups use ${used}`,
     );
   }
   const message = config["message.max.bytes"];

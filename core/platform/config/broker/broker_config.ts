@@ -11,6 +11,7 @@ import { DAY_MS, GIB, HOUR_MS, KIB, MIB, MINUTE_MS } from "../../base/units.ts";
 import { brokerRowsAccess } from "./broker_config_access.ts";
 import { brokerRowsKraft } from "./broker_config_kraft.ts";
 import { brokerRowsEnsemble } from "./broker_config_ensemble.ts";
+import { brokerRowsStreams } from "./broker_config_streams.ts";
 import { brokerRowsGroups } from "./broker_config_groups.ts";
 import { brokerRowsRepair } from "./broker_config_repair.ts";
 import { brokerRowsTiered } from "./broker_config_tiered.ts";
@@ -1428,6 +1429,7 @@ export const brokerConfig = configTable({
   ...brokerRowsKraft,
   ...brokerRowsAccess,
   ...brokerRowsGroups,
+  ...brokerRowsStreams,
   ...brokerRowsRepair,
   ...brokerRowsTiered,
   ...brokerRowsShare,

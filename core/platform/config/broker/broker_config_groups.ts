@@ -109,6 +109,6 @@ export const brokerRowsGroups = {
     oneOf: ["consumer", "classic", "share", "streams", "unknown"],
     importance: "medium",
     doc: "Enabled group protocols; the KIP-848 protocol requires `consumer` " +
-      "in the list.",
+      "in the list. Streams groups are on by default, but a configured list must include `streams`.",
   },
 } as const satisfies ConfigRows;

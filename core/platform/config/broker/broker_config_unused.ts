@@ -229,12 +229,6 @@ export const brokerRowsUnused = {
     "medium",
     DYNAMIC,
   ),
-  "group.streams.assignment.interval.ms": unused(
-    "int",
-    1000,
-    "medium",
-    DYNAMIC,
-  ),
   "group.streams.assignor.offload.enable": unused(
     "boolean",
     true,

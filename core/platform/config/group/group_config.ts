@@ -1,6 +1,6 @@
 // The settings of a group (config resource type 32), and their effective values.
 //
-// Source: Kafka 4.4, "Configuration: Group Configs"; KIP-848, KIP-932, KIP-1191.
+// Source: Kafka 4.4, "Configuration: Group Configs"; KIP-848, KIP-932, KIP-1071, KIP-1191.
 
 import { HOUR_MS } from "../../base/units.ts";
 import type { BrokerConfig } from "../broker/broker_config.ts";
@@ -129,15 +129,71 @@ export const groupConfig = configTable({
     synonyms: ["group.share.session.timeout.ms"],
     doc: "Session timeout for members of a share group.",
   },
-  "streams.assignment.interval.ms": unused("int", 1000, "medium", { min: 0 }),
-  "streams.assignor.name": unused("string", null, "medium"),
-  "streams.heartbeat.interval.ms": unused("int", 5000, "medium", { min: 1 }),
-  "streams.initial.rebalance.delay.ms": unused("int", 3000, "medium", {
+  "streams.acceptable.recovery.lag": {
+    type: "long",
+    default: 10_000,
     min: 0,
-  }),
-  "streams.num.standby.replicas": unused("int", 0, "medium", { min: 0 }),
-  "streams.rack.aware.assignment.tags": unused("list", [], "low"),
-  "streams.session.timeout.ms": unused("int", 45_000, "medium", { min: 1 }),
+    synonyms: ["group.streams.acceptable.recovery.lag"],
+    doc: "Changelog lag up to which a member regards a task as caught up.",
+  },
+  "streams.assignment.interval.ms": {
+    type: "int",
+    default: 1000,
+    min: 0,
+    synonyms: ["group.streams.assignment.interval.ms"],
+    doc: "Minimum time between two assignments of a streams group.",
+  },
+  "streams.assignor.name": {
+    type: "string",
+    default: null,
+    doc: "The task assignor of a streams group; kq has only `sticky`.",
+  },
+  "streams.assignor.offload.enable": unused("boolean", true, "medium"),
+  "streams.heartbeat.interval.ms": {
+    type: "int",
+    default: 5000,
+    min: 1,
+    synonyms: ["group.streams.heartbeat.interval.ms"],
+    doc: "Heartbeat interval for members of a streams group.",
+  },
+  "streams.initial.rebalance.delay.ms": {
+    type: "int",
+    default: 3000,
+    min: 0,
+    synonyms: ["group.streams.initial.rebalance.delay.ms"],
+    doc:
+      "How long the first assignment of a streams group waits for more members.",
+  },
+  "streams.num.standby.replicas": {
+    type: "int",
+    default: 0,
+    min: 0,
+    synonyms: ["group.streams.num.standby.replicas"],
+    doc: "Standby replicas of each stateful task in a streams group.",
+  },
+  "streams.num.warmup.replicas": unused("int", 2, "medium", { min: 0 }),
+  "streams.rack.aware.assignment.tags": {
+    type: "list",
+    default: [],
+    synonyms: ["group.streams.rack.aware.assignment.tags"],
+    doc:
+      "Client tags, such as `zone`, in which the replicas of a task should differ.",
+  },
+  "streams.session.timeout.ms": {
+    type: "int",
+    default: 45_000,
+    min: 1,
+    synonyms: ["group.streams.session.timeout.ms"],
+    doc: "Session timeout for members of a streams group.",
+  },
+  "streams.task.offset.interval.ms": {
+    type: "int",
+    default: 60_000,
+    min: 1,
+    synonyms: ["group.streams.task.offset.interval.ms"],
+    doc:
+      "How often members of a streams group report the offsets of their local state.",
+  },
 });
 
 export type GroupConfig = Values<typeof groupConfig>;
@@ -149,6 +205,40 @@ export const KQ_GROUP_SETTINGS: readonly string[] = [
   "share.redelivery.backoff.max.ms",
   "share.redelivery.backoff.ms",
 ];
+
+/** Settings that Apache Kafka shows only if they are set. */
+export const INTERNAL_GROUP_SETTINGS: readonly string[] = [
+  "streams.acceptable.recovery.lag",
+  "streams.assignor.offload.enable",
+  "streams.num.warmup.replicas",
+  "streams.task.offset.interval.ms",
+];
+
+/** The settings of streams groups, and the broker settings of their lower and upper limits. */
+export const STREAMS_LIMITS = [
+  [
+    "streams.assignment.interval.ms",
+    "group.streams.min.assignment.interval.ms",
+    "group.streams.max.assignment.interval.ms",
+  ],
+  [
+    "streams.heartbeat.interval.ms",
+    "group.streams.min.heartbeat.interval.ms",
+    "group.streams.max.heartbeat.interval.ms",
+  ],
+  [
+    "streams.session.timeout.ms",
+    "group.streams.min.session.timeout.ms",
+    "group.streams.max.session.timeout.ms",
+  ],
+  ["streams.num.standby.replicas", null, "group.streams.max.standby.replicas"],
+  ["streams.num.warmup.replicas", null, "group.streams.max.warmup.replicas"],
+  [
+    "streams.task.offset.interval.ms",
+    "group.streams.min.task.offset.interval.ms",
+    null,
+  ],
+] as const;
 
 /** Group settings with a broker default, and the broker settings that limit them. */
 export const GROUP_LIMITS = [
@@ -195,7 +285,7 @@ export const GROUP_LIMITS = [
 ] as const;
 
 /** The last limit rejects no value, because releases up to 0.11.0 accepted any. */
-const CLAMPED = [...GROUP_LIMITS, [
+const CLAMPED = [...GROUP_LIMITS, ...STREAMS_LIMITS, [
   "consumer.assignment.interval.ms",
   "group.consumer.min.assignment.interval.ms",
   "group.consumer.max.assignment.interval.ms",
@@ -243,7 +333,9 @@ export function effectiveGroupConfig(
   }
   for (const [key, minKey, maxKey] of CLAMPED) {
     const value = values[key] as number;
-    values[key] = Math.min(Math.max(value, broker[minKey]), broker[maxKey]);
+    const min = minKey === null ? 0 : broker[minKey];
+    const max = maxKey === null ? Infinity : broker[maxKey];
+    values[key] = Math.min(Math.max(value, min), max);
   }
   return values as GroupConfig;
 }

@@ -18,7 +18,7 @@ export const streamsGroupMetadataValue = message({
   flexibleSince: 0,
   fields: {
     epoch: "int32",
-    metadataHash: "int64",
+    metadataHash: "wideInt64",
     validatedTopologyEpoch: { type: "int32", tag: 0, default: -1 },
     lastAssignmentConfigs: {
       array: { key: "string", value: "string" },

@@ -6,7 +6,7 @@ import {
   withCoordinator,
 } from "../../testing/fixtures/cluster_fixture.ts";
 import type { ClusterImage } from "./cluster_image.ts";
-import { ApacheBrokers } from "./apache_brokers.ts";
+import { APACHE_KAFKA, LimitedBrokers } from "./limited_brokers.ts";
 import { registerBroker } from "./registration.ts";
 
 Deno.test("a cluster is mixed until an Apache Kafka broker has no replicas to return to, or runs kq", () =>
@@ -50,13 +50,14 @@ Deno.test("a cluster is mixed until an Apache Kafka broker has no replicas to re
 Deno.test("unchanged brokers cause no write", () =>
   withCoordinator(async (_, coordinator) => {
     const written: string[] = [];
-    const foreign = new ApacheBrokers(
+    const foreign = new LimitedBrokers(
       sessionWith(await coordinator.connect(), {
         multi: ([{ kind, path }]) => {
           written.push(`${kind} ${path}`);
           return Promise.resolve([]);
         },
       }),
+      APACHE_KAFKA,
     );
     const brokers = new Map([[1, { id: 1, isKq: true }], [2, { id: 2 }]]);
     await foreign.meet({ brokers } as unknown as ClusterImage);
