@@ -37,6 +37,8 @@ export const groupRecords = {
   name: "groups",
   newState: () => new ShardState(),
   count: ({ groups }: ShardState) => groups.size,
+  ownerOf: ({ key }: CoordinatorRecord) =>
+    `group ${JSON.stringify("group" in key ? key.group : key.groupId)}`,
   apply: (
     state: ShardState,
     record: CoordinatorRecord,

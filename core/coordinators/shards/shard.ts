@@ -23,6 +23,7 @@ import type {
 } from "./shard_content.ts";
 import type { ShardLog } from "./shard_log.ts";
 import { ShardTimers } from "./shard_timers.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
 
 interface ShardOptions<S, R> {
   readonly host: Host;
@@ -42,6 +43,14 @@ interface ShardOptions<S, R> {
 
 type Phase = "loading" | "active" | "failed" | "unloaded";
 
+/** The topic setting behind each error about the size of a batch. */
+const SIZE_SETTINGS: ReadonlyMap<string, string> = new Map([
+  ["MESSAGE_TOO_LARGE", "max.message.bytes"],
+  ["RECORD_LIST_TOO_LARGE", "segment.bytes"],
+]);
+/** The lowest `segment.bytes` that Kafka 4 accepts. */
+const SUGGESTED_MIN_BYTES = 1024 * 1024;
+
 export class Shard<S, R> {
   /** How long it took to load; 0 until then. */
   loadMs = 0;
@@ -54,6 +63,8 @@ export class Shard<S, R> {
   #phase: Phase = "loading";
   /** Settles when everything appended so far is durable; `null` if it is. */
   #durable: Promise<void> | null = null;
+  /** When a batch was last logged as too large. Clients retry it many times a second. */
+  #sizeLoggedMs = -Infinity;
 
   constructor(options: ShardOptions<S, R>) {
     this.#options = options;
@@ -199,7 +210,7 @@ export class Shard<S, R> {
    * Appends records as one batch and applies them; both or neither.
    *
    * @param transaction Set if the records take effect only when it commits.
-   * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, MESSAGE_TOO_LARGE…:
+   * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, UNKNOWN_SERVER_ERROR…:
    * the errors that clients expect from a coordinator.
    */
   append(
@@ -215,12 +226,39 @@ export class Shard<S, R> {
     try {
       durable = log.append(batch, timestampMs, transaction);
     } catch (error) {
-      throw asCoordinatorError(error);
+      throw this.#asSizeError(error, records[0], batch.length) ??
+        asCoordinatorError(error);
     }
     for (const record of records) {
       content.apply(this.state, record, transaction);
     }
     if (durable !== null) this.#waitFor(durable);
+  }
+
+  /** Explains and logs a batch that is too large. Most responses can carry only an error code. */
+  #asSizeError(
+    error: unknown,
+    record: R,
+    sizeBytes: number,
+  ): KafkaError | null {
+    const setting = error instanceof KafkaError
+      ? SIZE_SETTINGS.get(error.errorName)
+      : undefined;
+    if (setting === undefined) return null;
+    const { content, log, logger } = this.#options;
+    const { topic } = log.log;
+    const subject = content.ownerOf?.(record) ?? `one of the ${content.name}`;
+    const message =
+      `Cannot store ${subject} in ${log.name}: its ${sizeBytes} bytes exceed the topic's ${setting}. ` +
+      `To allow them, run: kq config set topic ${topic} ${setting}=${
+        Math.max(2 * sizeBytes, SUGGESTED_MIN_BYTES)
+      }`;
+    const { monotonicMs } = this.now();
+    if (monotonicMs - this.#sizeLoggedMs >= MINUTE_MS) {
+      this.#sizeLoggedMs = monotonicMs;
+      logger(message, ERROR);
+    }
+    return new KafkaError("UNKNOWN_SERVER_ERROR", message);
   }
 
   /**

@@ -45,6 +45,8 @@ export interface ShardContent<S, R> {
   newState(): S;
   /** The number of entries in a state, for log messages. */
   count(state: S): number;
+  /** What a record belongs to, for log messages: `group "billing"`. */
+  ownerOf?(record: R): string;
   /**
    * Applies a record that was just appended to the log, or is replayed from it.
    *

@@ -39,6 +39,8 @@ export const transactionContent: ShardContent<
 > = {
   name: "transactional ids",
   newState: () => new TransactionStates(),
+  ownerOf: ({ transactionalId }) =>
+    `transactional id ${JSON.stringify(transactionalId)}`,
   count: (states) => states.size,
   apply(states, { transactionalId, state }) {
     if (state === null) states.delete(transactionalId);
