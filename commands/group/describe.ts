@@ -59,7 +59,7 @@ export default command({
     10s. "?" means that nothing was committed during the sample, and "never" that the lag is not
     shrinking. For a share group, COMMITTED is the start offset, and the lag counts the records that
     are not finished yet. Its retried, dead-lettered, discarded and expired records are totals since
-    its offsets were last reset.`,
+    its offsets were last reset. For the tasks of a streams group, see kq streams status.`,
   args: [{
     name: "GROUP",
     doc: "A group; with --regex, a pattern",
@@ -212,6 +212,11 @@ function documentOf(
       partitions: member.partitions.map(({ topic, partition }) =>
         `${topic}:${partition}`
       ),
+      ...member.tasks &&
+        {
+          activeTasks: taskNames(member, "active"),
+          standbyTasks: taskNames(member, "standby"),
+        },
     })),
     partitions: partitions.map((row) => ({
       topic: row.topic,
@@ -228,6 +233,13 @@ function documentOf(
       member: row.member === null ? null : memberLabel(row.member),
     })),
   };
+}
+
+function taskNames(
+  { tasks = [] }: GroupLag["group"]["members"][number],
+  role: "active" | "standby",
+): string[] {
+  return tasks.filter((each) => each.role === role).map(({ task }) => task);
 }
 
 function rounded(value: number | null | undefined): number | null {

@@ -34,6 +34,7 @@ import {
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { findStreamsGroup } from "./_streams_group.ts";
 
 export default command({
   details: `
@@ -105,7 +106,18 @@ export default command({
         application,
         listed(flags["internal-topics"]),
       );
-      if (!flags.live) await rejectRunning(admin, application);
+      const classic = await admin.describeMembers(application);
+      const streamsGroup = classic.state === "Dead"
+        ? await findStreamsGroup(admin, application)
+        : null;
+      if (!flags.live) {
+        rejectRunning(application, (streamsGroup ?? classic).members);
+      }
+      if (streamsGroup !== null) {
+        context.note(
+          `note: the streams group keeps its topology; before you start a changed topology, run kq group delete ${application}`,
+        );
+      }
       const plan = (partitions: TopicPartition[], to: OffsetTarget) =>
         partitions.length === 0
           ? []
@@ -148,8 +160,10 @@ function listed(lists: readonly string[]): string[] {
 }
 
 /** An application that has committed nothing yet would lose its topics while it runs. */
-async function rejectRunning(admin: Admin, application: string): Promise<void> {
-  const { members } = await admin.describeMembers(application);
+function rejectRunning(
+  application: string,
+  members: readonly { readonly host: string }[],
+): void {
   if (members.length === 0) return;
   throw new ExitError(
     ExitCode.FAILED,

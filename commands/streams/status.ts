@@ -9,7 +9,10 @@ import {
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { partitionKey } from "../../core/client/metadata.ts";
+import {
+  partitionKey,
+  type TopicPartition,
+} from "../../core/client/metadata.ts";
 import {
   type ApplicationMember,
   applicationStatus,
@@ -22,6 +25,9 @@ import {
 } from "../../core/processing/streams/runtime/task_name.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { groupLags } from "../../core/tools/groups/group_lags.ts";
+import { findStreamsGroup } from "./_streams_group.ts";
+import { sum } from "../../core/platform/base/sum.ts";
+import type { GroupMemberDescription } from "../../core/client/admin/types.ts";
 
 export default command({
   details: `
@@ -42,7 +48,10 @@ export default command({
       const others = members.filter(({ info, assignment }) =>
         state === "Stable" && info === null && assignment === null
       );
-      if (state === "Dead" || others.length > 0) {
+      const streamsGroup = state === "Dead"
+        ? await findStreamsGroup(admin, application)
+        : null;
+      if ((state === "Dead" && streamsGroup === null) || others.length > 0) {
         throw new ExitError(
           ExitCode.FAILED,
           others.length > 0
@@ -51,6 +60,11 @@ export default command({
         );
       }
       const lags = await lagsOf(admin, application);
+      const rows = streamsGroup?.members.flatMap((member) =>
+        streamsRowsOf(member, lags)
+      ) ?? members.flatMap((member) =>
+        rowsOf(member, lags)
+      );
       await printRows(context.out, flags.output, {
         columns: [
           { field: "task" },
@@ -62,11 +76,19 @@ export default command({
           { field: "partitions", wide: true },
         ],
         nameField: "task",
-        rows: members.flatMap((member) => rowsOf(member, lags))
-          .sort((a, b) => compareTasks(a.task as TaskName, b.task as TaskName)),
+        rows: rows.sort((a, b) =>
+          compareTasks(a.task as TaskName, b.task as TaskName)
+        ),
       });
-      if (members.length === 0) {
-        context.note(`no instance of ${application} is running (${state})`);
+      const group = streamsGroup ?? { state, members };
+      if (group.members.length === 0) {
+        context.note(
+          `no instance of ${application} is running (${group.state})`,
+        );
+      } else if (group.state === "NotReady") {
+        context.note(
+          `${application} waits for topics that are missing or have the wrong number of partitions; its log names them`,
+        );
       }
     }),
 });
@@ -85,6 +107,33 @@ async function lagsOf(
   );
 }
 
+/** `null` if the lag of one partition is unknown. */
+function taskLag(
+  partitions: readonly TopicPartition[],
+  lags: ReadonlyMap<string, number>,
+): number | null {
+  const known = partitions.flatMap((each) =>
+    lags.get(partitionKey(each)) ?? []
+  );
+  return known.length === partitions.length ? sum(known) : null;
+}
+
+function streamsRowsOf(
+  { tasks = [], instanceId, memberId, host, endpoint = null }:
+    GroupMemberDescription,
+  lags: ReadonlyMap<string, number>,
+): Row[] {
+  return tasks.map(({ task, role, partitions }) => ({
+    task,
+    role,
+    instance: instanceId ?? memberId,
+    host,
+    endpoint,
+    lag: role === "active" ? taskLag(partitions, lags) : null,
+    partitions: partitions.map(partitionKey),
+  }));
+}
+
 function rowsOf(
   member: ApplicationMember,
   lags: ReadonlyMap<string, number>,
@@ -101,14 +150,11 @@ function rowsOf(
     const places = member.partitions.filter((place, index) =>
       assignment.active[index] === task && place.partition === partition
     );
-    const known = places.map((place) => lags.get(partitionKey(place)));
     return {
       task,
       role: "active",
       ...common,
-      lag: known.includes(undefined)
-        ? null
-        : known.reduce((sum: number, lag) => sum + lag!, 0),
+      lag: taskLag(places, lags),
       partitions: places.map(partitionKey),
     };
   });

@@ -33,9 +33,9 @@ export const GROUP_COLUMNS: Column<GroupRow>[] = [
     (row) => (
       <>
         <GroupState state={row.state} />
-        {row.type === "share" && (
+        {["share", "streams"].includes(row.type) && (
           <>
-            <Badge>share group</Badge>
+            <Badge>{`${row.type} group`}</Badge>
           </>
         )}
       </>

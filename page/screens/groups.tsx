@@ -31,6 +31,8 @@ interface Member {
   readonly instanceId: string | null;
   readonly host: string;
   readonly partitions: readonly string[];
+  readonly activeTasks?: readonly string[];
+  readonly standbyTasks?: readonly string[];
 }
 
 interface Described extends Lag, QueueCounts {
@@ -98,6 +100,12 @@ const MEMBER_COLUMNS: Column<Member>[] = [
   column("Partitions", (row) => row.partitions.join(", ")),
 ];
 
+const STREAMS_MEMBER_COLUMNS: Column<Member>[] = [
+  ...MEMBER_COLUMNS.filter(({ title }) => title !== "Partitions"),
+  column("Active tasks", (row) => row.activeTasks!.join(", ")),
+  column("Standby tasks", (row) => row.standbyTasks!.join(", ")),
+];
+
 function Group({ name }: { name: string }) {
   const described = useCall<Described>({
     command: "group describe",
@@ -106,11 +114,13 @@ function Group({ name }: { name: string }) {
   });
   const group = described.rows.find(({ error }) => error === undefined);
   const isShare = group?.type === "share";
+  const isStreams = group?.type === "streams";
   return (
     <>
       <Heading title={name} within="Groups">
         {group && <GroupState state={group.state} />}
         {isShare && <Badge>share group</Badge>}
+        {isStreams && <Badge>streams group</Badge>}
       </Heading>
       <Card title="Offsets and members" of={described} output="yaml">
         {group && (
@@ -133,7 +143,7 @@ function Group({ name }: { name: string }) {
             />
             <Table
               rows={group.members}
-              columns={MEMBER_COLUMNS}
+              columns={isStreams ? STREAMS_MEMBER_COLUMNS : MEMBER_COLUMNS}
               empty="No active members."
             />
           </>
@@ -148,7 +158,7 @@ function Group({ name }: { name: string }) {
         />
       )}
       {isShare && <DeadLetters group={name} />}
-      {isShare && <Configs type="group" name={name} />}
+      {(isShare || isStreams) && <Configs type="group" name={name} />}
       <DeleteGroup name={name} />
     </>
   );

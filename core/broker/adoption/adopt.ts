@@ -97,8 +97,7 @@ function logChanges(
   { log, warnings }: KafkaData,
 ): void {
   if (log === null) return;
-  const { losses, notes } = adoptionChanges(host, node, texts, log.image);
-  for (const { what, fix } of losses) logger(`Adoption: ${what}; ${fix}`, WARN);
+  const notes = adoptionChanges(host, node, texts, log.image);
   for (const line of warnings) logger(`Adoption: ${line}`, WARN);
   for (const line of notes) logger(`Adoption: ${line}`, INFO);
 }

@@ -152,7 +152,9 @@ Deno.test("an export warns of features that Kafka will lack, unless its release 
         },
       );
       strictEqual(
-        /KIP-848 consumer groups and share groups/.test(node.lines.join("\n")),
+        /KIP-848 consumer groups, share groups and streams groups/.test(
+          node.lines.join("\n"),
+        ),
         release === undefined,
       );
     });

@@ -10,7 +10,6 @@ import {
 import { ConfigError } from "../../platform/config/config_error.ts";
 import { topicConfigFromBroker } from "../../platform/config/topic/topic_defaults.ts";
 import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
-import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import { readMarker } from "../../log/directories/adoption_marker.ts";
 import {
   METADATA_VERSION,
@@ -23,42 +22,32 @@ import {
 } from "../../log/metadata_log/read_log.ts";
 import { ConfigResource } from "../../log/metadata_log/records.ts";
 import { parsePartitionName } from "../../log/partition_files.ts";
-import type { Problem } from "./check_image.ts";
 import type { LocalNode } from "./local_node.ts";
-import { expiredBytes, streamsGroups } from "./stored_logs.ts";
+import { expiredBytes } from "./stored_logs.ts";
 
 /** The most topics that the line about retention names. */
 const NAMED_TOPICS_MAX = 5;
-
-export interface AdoptionChanges {
-  /** What stops working. */
-  readonly losses: Problem[];
-  /** Settings that differ, and what retention deletes; one line each. */
-  readonly notes: string[];
-}
 
 interface StoredPartition {
   readonly topic: string;
   readonly folder: string;
 }
 
-/** @param texts The node's static settings. */
+/**
+ * The settings that differ, and what retention deletes; one line each.
+ *
+ * @param texts The node's static settings.
+ */
 export function adoptionChanges(
   host: Host,
   node: LocalNode,
   texts: ReadonlyMap<string, string>,
   image: KraftImage,
-): AdoptionChanges {
+): string[] {
   const notes = describeDefaults(node.config, texts);
-  if (!node.settings.isBroker) return { losses: [], notes };
+  if (!node.settings.isBroker) return notes;
   const { disk } = host;
   const partitions = storedPartitions(disk, node.directories, notes);
-  const groups = !image.features.has("streams.version") ? [] : partitions
-    .filter(({ topic }) => topic === OFFSETS_TOPIC)
-    .flatMap(({ folder }) =>
-      orNote(notes, [], () => streamsGroups(disk, folder))
-    );
-
   const dynamic = (type: number, name: string) =>
     image.config(type, name) ?? new Map<string, string>();
   const broker = effectiveBrokerConfig({
@@ -71,16 +60,7 @@ export function adoptionChanges(
       { name },
     ) => [name, dynamic(ConfigResource.TOPIC, name)]),
   );
-  return {
-    losses: groups.sort().map((group) => ({
-      what: `${
-        JSON.stringify(group)
-      } is a streams group (KIP-1071), which kq does not serve`,
-      fix:
-        "stop the application, and start it with group.protocol=classic; its committed offsets stay",
-    })),
-    notes: [...notes, ...firstRetentionCheck(host, partitions, broker, topics)],
-  };
+  return [...notes, ...firstRetentionCheck(host, partitions, broker, topics)];
 }
 
 /** Which release the defaults follow, and those that differ from it; one line each. */

@@ -1,12 +1,6 @@
-import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import { concatBytes, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { match, ok, strictEqual } from "node:assert/strict";
 import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
-import { encodeBatch } from "../../platform/record/record_batch.ts";
 import type { MetadataRecordInput } from "../../log/metadata_log/records.ts";
-import {
-  makeDirectoryDurably,
-  replaceFile,
-} from "../../platform/host/replace_file.ts";
 import { DATA, SimNode } from "../../testing/fixtures/adopting_node.ts";
 import {
   configRecord,
@@ -91,39 +85,10 @@ Deno.test("dynamic settings count for the retention preview", async () => {
   for (const [records, expected] of cases) {
     await withData(
       records,
-      (node) => match(changesOf(node).notes.at(-1)!, expected),
+      (node) => match(changesOf(node).at(-1)!, expected),
     );
   }
 });
-
-Deno.test("streams groups are named, unless they were deleted", () =>
-  withData([featureRecord("streams.version", 1)], async (node) => {
-    const record = (type: number, group: string, isDeleted = false) => ({
-      timestampMs: 1,
-      key: concatBytes([
-        Uint8Array.of(0, type, 0, group.length),
-        encodeUtf8(group),
-      ]),
-      value: isDeleted ? null : new Uint8Array(8),
-    });
-    const records = [
-      record(17, "live"),
-      record(17, "gone"),
-      record(2, "classic"),
-      record(17, "gone", true),
-    ];
-    const [{ disk }, folder] = [node.sim.host, `${DATA}/__consumer_offsets-7`];
-    await makeDirectoryDurably(disk, folder);
-    await replaceFile(
-      disk,
-      `${folder}/${FIRST_SEGMENT}`,
-      encodeBatch({ records }),
-    );
-    deepStrictEqual(
-      changesOf(node).losses.map(({ what }) => what.split(" ")[0]),
-      ['"live"'],
-    );
-  }));
 
 Deno.test("the release of the data is known before and after the adoption", async () => {
   for (const [level, isKafka3] of [[21, true], [33, false]] as const) {

@@ -50,6 +50,7 @@ const ENTITY_TYPES: Readonly<Record<string, string>> = {
 const CLIENT_FEATURES: Readonly<Record<string, string>> = {
   "group.version": "KIP-848 consumer groups",
   "share.version": "share groups",
+  "streams.version": "streams groups",
 };
 
 interface ExportInput {
@@ -99,7 +100,7 @@ export class ExportedRecords {
     if (lost.length > 0) {
       this.warnings.push(
         `kq supports ${
-          lost.map(([, what]) => what).join(" and ")
+          lost.map(([, what]) => what).join(", ").replace(/, (?!.*,)/, " and ")
         }, which Kafka will reject; on Kafka 4, enable them with kafka-features.sh upgrade --release-version RELEASE`,
       );
     }

@@ -1,8 +1,7 @@
 // Reads the partitions of a node before their adoption, to tell what will change. Kafka may
 // still be running, and nothing is written.
 
-import { readInt16, readInt64 } from "../../platform/base/big_endian.ts";
-import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
+import { readInt64 } from "../../platform/base/big_endian.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Disk } from "../../platform/host/host.ts";
 import { TIME_ENTRY_BYTES } from "../../log/index/time_index.ts";
@@ -12,27 +11,6 @@ import {
   LOG_SUFFIX,
   TIME_INDEX_SUFFIX,
 } from "../../log/segment/segment_names.ts";
-import { dumpFile } from "../../log/verify/dump.ts";
-
-/** The key type of `StreamsGroupMetadataKey` in `__consumer_offsets`. */
-const STREAMS_GROUP_KEY = 17;
-
-/** The streams groups (KIP-1071) in one partition of `__consumer_offsets`. */
-export function streamsGroups(disk: Disk, folder: string): string[] {
-  const groups = new Set<string>();
-  for (const path of segmentPaths(disk, folder)) {
-    for (const row of dumpFile(disk, path, { withRecords: true })) {
-      if (row.kind !== "record" || row.key === null || row.key.length < 4) {
-        continue;
-      }
-      if (readInt16(row.key, 0) !== STREAMS_GROUP_KEY) continue;
-      const group = decodeUtf8Lossy(row.key.subarray(4));
-      if (row.value === null) groups.delete(group);
-      else groups.add(group);
-    }
-  }
-  return [...groups];
-}
 
 /** The bytes of a partition's segments that are past `retention.bytes` or `retention.ms`. */
 export function expiredBytes(

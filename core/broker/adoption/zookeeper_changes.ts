@@ -1,6 +1,5 @@
 // What changes when kq takes over a broker in ZooKeeper mode. The partitions are on this
 // machine, and their dynamic settings are in ZooKeeper. Nothing is written to either.
-// There are no streams groups to look for: they need Kafka 4.
 
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";

@@ -37,6 +37,7 @@ import {
 } from "../coordinator_calls.ts";
 import { withForgotten } from "./legacy_empty_groups.ts";
 import type { TopicPartition } from "../metadata.ts";
+import { streamsMembers } from "./streams_members.ts";
 
 const DESCRIBE_GROUPS = exchange(describeGroupsRequest, describeGroupsResponse);
 const CONSUMER_GROUP_DESCRIBE = exchange(
@@ -216,34 +217,17 @@ async function describeStreams(
     groupIds: call.asked,
     includeAuthorizedOperations: false,
   }, call);
-  return response.groups.map((group) => {
-    const sources = new Map(
-      group.topology?.subtopologies?.map((part) => [part.subtopologyId, [
-        ...part.sourceTopics,
-        ...part.repartitionSourceTopics.map(({ name }) => name),
-      ]]),
-    );
-    return newerGroup(group, {
-      type: "streams",
-      protocolType: "streams",
-      assignor: "",
-      coordinator: call.nodeId,
-      members: group.members.map((member): GroupMemberDescription => ({
-        memberId: member.memberId,
-        instanceId: member.instanceId,
-        clientId: member.clientId,
-        host: member.clientHost,
-        // A task reads the partition with its number in each of its topics.
-        partitions: member.assignment.activeTasks.flatMap((task) =>
-          (sources.get(task.subtopologyId) ?? []).flatMap((topic) =>
-            task.partitions.map((partition) => ({ topic, partition }))
-          )
-        ),
-        topics: null,
-        epoch: member.memberEpoch,
-      })),
-    });
-  });
+  return await Promise.all(
+    response.groups.map(async (group) =>
+      newerGroup(group, {
+        type: "streams",
+        protocolType: "streams",
+        assignor: group.assignorName ?? "",
+        coordinator: call.nodeId,
+        members: await streamsMembers(cluster, group, call),
+      })
+    ),
+  );
 }
 
 function partitionsOf(

@@ -306,6 +306,16 @@ export interface GroupMemberDescription {
   readonly topics: readonly string[] | null;
   /** `null` in the classic protocol. */
   readonly epoch: number | null;
+  /** The member's tasks; only in a streams group. */
+  readonly tasks?: readonly {
+    /** The subtopology and the partition, such as `1_0`. */
+    readonly task: string;
+    readonly role: "active" | "standby";
+    /** The task's input partitions. */
+    readonly partitions: readonly TopicPartition[];
+  }[];
+  /** The member's `application.server`; only in a streams group. */
+  readonly endpoint?: string | null;
 }
 
 export interface GroupDescription extends GroupListing {

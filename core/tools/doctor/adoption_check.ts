@@ -51,11 +51,6 @@ function findingsOf({ host, texts }: ExaminedFile, node: LocalNode): Findings {
   const isUnclean = node.settings.isBroker &&
     dataDirectories(node.config).some((path) => !readCleanShutdown(disk, path));
   const changes = log && adoptionChanges(host, node, texts, log.image);
-  const losses = (changes?.losses ?? []).map(({ what, fix }) => ({
-    what,
-    why: "its application fails on kq",
-    mend: fix,
-  }));
   const notes = [
     `kq will adopt KRaft cluster ${clusterId} ${content}; Kafka then starts on this node only after kq kraft export`,
     ...voterCount === 1 ? [] : [
@@ -69,7 +64,7 @@ function findingsOf({ host, texts }: ExaminedFile, node: LocalNode): Findings {
       ]
       : [],
     ...warnings,
-    ...changes?.notes ?? [],
+    ...changes ?? [],
   ];
-  return [...notes.map((note) => ({ note })), ...losses];
+  return notes.map((note) => ({ note }));
 }

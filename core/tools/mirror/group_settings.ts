@@ -1,8 +1,12 @@
 // Mirrors the settings of groups, including those that they inherit from their brokers.
 
-import { KQ_GROUP_SETTINGS } from "../../platform/config/group/group_config.ts";
+import {
+  INTERNAL_GROUP_SETTINGS,
+  isStreamsSetting,
+  KQ_GROUP_SETTINGS,
+} from "../../platform/config/group/group_config.ts";
 import type { Admin } from "../../client/admin.ts";
-import { ifSupported, isDenied } from "../inventory/read_errors.ts";
+import { hasName, ifSupported, isDenied } from "../inventory/read_errors.ts";
 import {
   listConfiguredGroups,
   readGroupSettings,
@@ -41,7 +45,7 @@ export async function groupDifferences(
   const types = await readGroupTypes(from, flow.names);
   // No setting applies to the classic protocol.
   const affected = [...types.keys()].filter((group) =>
-    ["share", "consumer"].includes(types.get(group)!)
+    ["share", "consumer", "streams"].includes(types.get(group)!)
   );
   const groups = [
     ...new Set([...configured.filter(flow.names.choosesGroup), ...affected]),
@@ -53,8 +57,10 @@ export async function groupDifferences(
     : await readGroupSettings(to, groups);
   const takesDefaults = !isBack &&
     flow.config["use.defaults.from"] === "source";
-  // kq shows its own settings only if they are set.
-  const unset = await canKeepOffsets(to) ? KQ_GROUP_SETTINGS : [];
+  // kq shows these settings only if they are set.
+  const unset = await canKeepOffsets(to)
+    ? [...KQ_GROUP_SETTINGS, ...INTERNAL_GROUP_SETTINGS]
+    : [];
   return new Map(originals.map(({ group, settings: { all, own } }, index) => [
     group,
     [...all].flatMap(([key, value]) => {
@@ -86,7 +92,7 @@ export async function copyGroupSettings(direction: Direction): Promise<void> {
         )
         .map(({ key, value }) => [key, value] as const);
       return {
-        error: await changeSettings(to, group, new Map(changes), "group").then(
+        error: await changeGroupSettings(to, group, changes).then(
           () => null,
           asError,
         ),
@@ -94,4 +100,28 @@ export async function copyGroupSettings(direction: Direction): Promise<void> {
     },
   );
   throwFirst(results);
+}
+
+/** Omits the streams settings that the cluster rejects. `kq mirror check` lists them. */
+async function changeGroupSettings(
+  admin: Admin,
+  group: string,
+  changes: readonly (readonly [key: string, value: string])[],
+): Promise<void> {
+  const isRejected = (error: unknown): boolean =>
+    hasName(error, "INVALID_CONFIG");
+  try {
+    return await changeSettings(admin, group, new Map(changes), "group");
+  } catch (error) {
+    if (!isRejected(error)) throw error;
+  }
+  const required = changes.filter(([key]) => !isStreamsSetting(key));
+  await changeSettings(admin, group, new Map(required), "group");
+  for (const change of changes.filter(([key]) => isStreamsSetting(key))) {
+    await changeSettings(admin, group, new Map([change]), "group").catch(
+      (error) => {
+        if (!isRejected(error)) throw error;
+      },
+    );
+  }
 }

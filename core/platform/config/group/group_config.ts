@@ -145,7 +145,7 @@ export const groupConfig = configTable({
   },
   "streams.assignor.name": {
     type: "string",
-    default: null,
+    default: "sticky",
     doc: "The task assignor of a streams group; kq has only `sticky`.",
   },
   "streams.assignor.offload.enable": unused("boolean", true, "medium"),
@@ -213,6 +213,11 @@ export const INTERNAL_GROUP_SETTINGS: readonly string[] = [
   "streams.num.warmup.replicas",
   "streams.task.offset.interval.ms",
 ];
+
+/** Whether a setting is for streams groups. Mirror and restore go on if a cluster rejects one. */
+export function isStreamsSetting(key: string): boolean {
+  return key.startsWith("streams.");
+}
 
 /** The settings of streams groups, and the broker settings of their lower and upper limits. */
 export const STREAMS_LIMITS = [

@@ -8,6 +8,7 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { type Job, retrying } from "../errors.ts";
 import type { GroupSettings } from "../snapshot.ts";
 import { throwFirst } from "../../../client/results.ts";
+import { isStreamsSetting } from "../../../platform/config/group/group_config.ts";
 
 /**
  * A setting that a group already has is kept unless `overwrites`. If the cluster rejects
@@ -20,21 +21,50 @@ export async function restoreGroupSettings(
   overwrites: boolean,
 ): Promise<void> {
   for (const { group, configs } of groups) {
-    await retrying(job, async () => {
-      const existing = (await readGroups(admin, [group])).get(group);
-      const changes = Object.entries(configs)
-        .filter(([name]) => overwrites || !existing?.has(name))
-        .map(([name, value]) => ({ name, value, operation: "set" as const }));
-      if (changes.length === 0) return;
-      const resource = { type: ConfigResourceType.group, name: group };
-      throwFirst(await admin.incrementalAlterConfigs([{ resource, changes }]));
-    }).catch((error) => {
-      const isRejected = error instanceof KafkaError && !error.retriable;
-      if (!isRejected && !isUnsupported(error)) throw error;
-      job.note(
-        `warning: the settings of group ${JSON.stringify(group)} are left ` +
-          `out: ${error.message}`,
-      );
-    });
+    const entries = Object.entries(configs);
+    const restore = (some: Entries) =>
+      restoreTogether(job, admin, { group, entries: some, overwrites });
+    const warn = (what: string, error: Error | null): void => {
+      if (error !== null) {
+        job.note(`warning: ${what} left out: ${error.message}`);
+      }
+    };
+    if (await restore(entries) === null) continue;
+    const name = JSON.stringify(group);
+    warn(
+      `the settings of group ${name} are`,
+      await restore(entries.filter(([key]) => !isStreamsSetting(key))),
+    );
+    for (const entry of entries.filter(([key]) => isStreamsSetting(key))) {
+      warn(`${entry[0]} of group ${name} is`, await restore([entry]));
+    }
   }
+}
+
+type Entries = readonly (readonly [name: string, value: string])[];
+
+/** Returns the cluster's rejection, if any. */
+function restoreTogether(
+  job: Job,
+  admin: Admin,
+  { group, entries, overwrites }: {
+    readonly group: string;
+    readonly entries: Entries;
+    readonly overwrites: boolean;
+  },
+): Promise<Error | null> {
+  return retrying(job, async () => {
+    const existing = (await readGroups(admin, [group])).get(group);
+    const changes = entries
+      .filter(([name]) => overwrites || !existing?.has(name))
+      .map(([name, value]) => ({ name, value, operation: "set" as const }));
+    if (changes.length === 0) return null;
+    const resource = { type: ConfigResourceType.group, name: group };
+    throwFirst(await admin.incrementalAlterConfigs([{ resource, changes }]));
+    return null;
+  }).catch((error) => {
+    const isRejected = error instanceof KafkaError && !error.retriable;
+    if (!isRejected && !isUnsupported(error)) throw error;
+    return error;
+  });
 }

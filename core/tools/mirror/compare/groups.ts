@@ -1,4 +1,4 @@
-// Compares the positions and settings of consumer groups and share groups.
+// Compares the positions and settings of groups of all types.
 
 import {
   BY_MIRROR_MAKER,
@@ -24,7 +24,6 @@ import { throwFirst } from "../../../client/results.ts";
 import { activeGroups, hasShareGroups } from "../offsets/groups.ts";
 import { movingTopics } from "./topics.ts";
 import { partitionKey } from "../../../client/metadata.ts";
-import { canKeepOffsets } from "../sink/mirror_calls.ts";
 import { hiddenByAcls, offlineCoordinators } from "../../access/visibility.ts";
 import type { Mirrored } from "../flow_status.ts";
 import {
@@ -36,6 +35,9 @@ import { copiesAllAccess } from "../access.ts";
 import { isPromoted } from "../topic_state.ts";
 import { isRewound } from "../offsets/synced_offsets.ts";
 import { consumersOnSource } from "./consumers.ts";
+import { isStreamsSetting } from "../../../platform/config/group/group_config.ts";
+import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
+import type { Admin } from "../../../client/admin.ts";
 
 export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
   const { flow, from, to, toAlias, isNarrowed } = comparison;
@@ -135,16 +137,23 @@ export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
   const streamsGroups = [...byGroup.keys()].filter((group) =>
     types.get(group) === "streams"
   );
-  if (streamsGroups.length > 0 && await canKeepOffsets(to)) {
+  if (streamsGroups.length > 0 && await lacksStreamsGroups(to)) {
     const advice = finding(
       "not transferable",
-      "kq has no streams protocol; use group.protocol=classic, which keeps the offsets",
+      `${toAlias} has no streams groups; upgrade it, or use group.protocol=classic, which keeps the offsets`,
     );
     items.push(
       ...streamsGroups.flatMap((group) => itemsOf("group", group, [advice])),
     );
   }
   return [...items, ...await unlistedItems(comparison)];
+}
+
+async function lacksStreamsGroups(admin: Admin): Promise<boolean> {
+  return (await admin.apiVersions()).some(({ error, apis }) =>
+    error === null &&
+    !apis.some(({ key }) => key === apiKeys.StreamsGroupHeartbeat)
+  );
 }
 
 /** A listing silently omits groups that ACLs hide, or whose group coordinator is offline. */
@@ -257,9 +266,15 @@ export async function compareGroupSettings(
     if (!flow.config["mirror.all"]) {
       return finding("excluded", `${what}: ${BY_MIRROR_MAKER}`);
     }
-    return copiesGroupSettings(flow) && flow.names.choosesSetting(key)
-      ? overdue(comparison, "different", what)
-      : finding("excluded", `${what}: by the flow's settings`);
+    if (!copiesGroupSettings(flow) || !flow.names.choosesSetting(key)) {
+      return finding("excluded", `${what}: by the flow's settings`);
+    }
+    return isStreamsSetting(key)
+      ? finding(
+        "not transferable",
+        `${what}: if that lasts, check the group.streams.* limits of its brokers`,
+      )
+      : overdue(comparison, "different", what);
   };
   return [...await groupDifferences(comparison)].flatMap((
     [group, differences],
