@@ -17,6 +17,7 @@ import { NO_BYTES } from "../platform/base/bytes.ts";
 import type { RulesAbout } from "../platform/security/acl/rule_book.ts";
 import { apiKeys, type ApiName, apis } from "./wire/apis.ts";
 import { batchOf, type TestClient } from "./fixtures/broker_fixture.ts";
+import { streamsJoin, topologyOf } from "./fixtures/streams_group_fixture.ts";
 
 export interface AccessRequest {
   readonly api: ApiName;
@@ -310,6 +311,28 @@ export const newerRequests: readonly AccessRequest[] = [
     })
   ),
   request("ConsumerGroupDescribe", 0, {
+    groupIds: GROUPS,
+    includeAuthorizedOperations: true,
+  }),
+  ...GROUPS.map((groupId) =>
+    request(
+      "StreamsGroupHeartbeat",
+      1,
+      streamsJoin("m", {
+        groupId,
+        topology: topologyOf({ sourceTopics: ["secret"] }),
+      }),
+    )
+  ),
+  ...GROUPS.map((groupId) =>
+    request("StreamsGroupTopologyDescriptionUpdate", 0, {
+      groupId,
+      memberId: "m",
+      topologyEpoch: 0,
+      topologyDescription: { subtopologies: [], globalStores: [] },
+    })
+  ),
+  request("StreamsGroupDescribe", 1, {
     groupIds: GROUPS,
     includeAuthorizedOperations: true,
   }),

@@ -35,6 +35,7 @@ import { faultModelScenario } from "../../core/testing/scenarios/nodes/fault_mod
 import { powerCutScenario } from "../../core/testing/scenarios/nodes/power_cut.ts";
 import { requestsScenario } from "../../core/testing/scenarios/requests.ts";
 import { memoryScenario } from "../../core/testing/scenarios/memory.ts";
+import { streamsGroupScenario } from "../../core/testing/scenarios/streams_groups.ts";
 
 export const scenarios: readonly Scenario[] = [
   fileScenario,
@@ -42,6 +43,7 @@ export const scenarios: readonly Scenario[] = [
   logScenario,
   brokerScenario,
   groupScenario,
+  streamsGroupScenario,
   ensembleScenario,
   transactionScenario,
   heldScenario,

@@ -15,9 +15,9 @@ import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
 import { kqCommand } from "../harness/kq_process.ts";
-import { timed } from "../harness/probe.ts";
 import { untilNone } from "./replication/moved_partitions.ts";
 import { ReplicaClients } from "./replication/replica_clients.ts";
+import { releasedCommand } from "./released_command.ts";
 
 /** How long the clients run in each mix of versions. */
 const LOAD_MS = 2000;
@@ -34,17 +34,7 @@ const work = await Deno.makeTempDir({ prefix: "kq-rolling-upgrade-" });
 const problems: string[] = [];
 const problem = (text: string): void => void problems.push(text);
 
-await timed("git", [
-  "archive",
-  "--prefix=release/",
-  "-o",
-  `${work}/release.tar`,
-  release,
-]);
-await timed("tar", ["-xf", `${work}/release.tar`, "-C", work]);
-const released = [`${work}/release/scripts/kq`];
-// The first run installs that release's dependencies.
-await timed(released[0], ["version"]);
+const released = [await releasedCommand(release, work)];
 
 const cluster = await ReplicaCluster.start({
   directory: work,

@@ -202,6 +202,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
     needs: "Read Group, Describe Topic",
     note: "and Create on missing internal topics",
   },
+  StreamsGroupTopologyDescriptionUpdate: { needs: "Read Group" },
   SyncGroup: { needs: "Read Group" },
   TxnOffsetCommit: { needs: "Write TransactionalId, Read Group, Read Topic" },
   UndeleteTopic: {

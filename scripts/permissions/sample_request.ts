@@ -19,7 +19,7 @@ const VALUES: readonly [RegExp, unknown][] = [
   [/^(groupIds?|groups|groupsNames|coordinatorKeys)$/, "@g"],
   [/transactionalIds?$/i, "@x"],
   [
-    /^(names?|newName|topics?|topicNames?|subscribedTopicNames|resourceName)$/,
+    /^(names?|newName|topics?|topicNames?|subscribedTopicNames|sourceTopics|repartitionSinkTopics|resourceName)$/,
     "@t",
   ],
   [/^memberId$/, "m"],

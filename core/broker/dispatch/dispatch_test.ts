@@ -333,6 +333,7 @@ Deno.test("ApiVersions lists what is served, and the features that are turned on
       version < 3 ? [] : [
         { name: "group.version", maxVersionLevel: 1, minVersionLevel: 1 },
         { name: "share.version", maxVersionLevel: 2, minVersionLevel: 2 },
+        { name: "streams.version", maxVersionLevel: 1, minVersionLevel: 1 },
         { name: "transaction.version", maxVersionLevel: 2, minVersionLevel: 2 },
       ],
     );

@@ -73,6 +73,7 @@ import { saslHandshake } from "./security/sasl_handshake.ts";
 import { shareApis } from "./share_groups/apis.ts";
 import { stopReplica } from "./controller/stop_replica.ts";
 import { streamsGroupDescribe } from "./groups/streams_group_describe.ts";
+import { streamsGroupDescriptionUpdate } from "./groups/streams_group_description_update.ts";
 import { streamsGroupHeartbeat } from "./groups/streams_group_heartbeat.ts";
 import { syncGroup } from "./groups/sync_group.ts";
 import { txnOffsetCommit } from "./transactions/txn_offset_commit.ts";
@@ -122,6 +123,7 @@ const CORE_APIS: readonly ServedApi[] = [
   consumerGroupDescribe,
   streamsGroupHeartbeat,
   streamsGroupDescribe,
+  streamsGroupDescriptionUpdate,
   ...shareApis,
   ...controllerApis,
   describeClientQuotas,

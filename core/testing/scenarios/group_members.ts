@@ -44,7 +44,7 @@ interface MemberOnStage extends MemberStage {
   ending: Promise<void>;
 }
 
-const CALLER = { clientId: "sim", clientHost: "/10.0.0.1" };
+export const CALLER = { clientId: "sim", clientHost: "/10.0.0.1" };
 const HEARTBEAT_MS = 300;
 const SUBSCRIPTION = encodeSubscription({
   topics: [SHARED_TOPIC],
@@ -198,7 +198,7 @@ async function live(
   return !random.chance(0.02);
 }
 
-function isExpected(error: unknown): boolean {
+export function isExpected(error: unknown): boolean {
   return error instanceof NoResponse || error instanceof KafkaError;
 }
 

@@ -32,6 +32,10 @@ import {
 import type { SimHost } from "../sim/host.ts";
 import { check, SimFailure } from "./scenario.ts";
 import type { SimRandom } from "../sim/random.ts";
+import {
+  CHANGELOG_TOPIC,
+  REPARTITION_TOPIC,
+} from "../fixtures/streams_group_fixture.ts";
 
 export const SHARED_TOPIC = "t";
 export const SHARED_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAABw";
@@ -50,9 +54,17 @@ const TOPIC_FACTS = {
   topicId: SHARED_TOPIC_ID,
   partitions: Array(SHARED_PARTITION_COUNT).fill(0),
 };
+const TOPICS = [
+  TOPIC_FACTS,
+  ...[REPARTITION_TOPIC, CHANGELOG_TOPIC].map((name) => ({
+    ...TOPIC_FACTS,
+    name,
+    topicId: name,
+  })),
+];
 const VIEW = {
-  topics: new Map([[SHARED_TOPIC, TOPIC_FACTS]]),
-  topicsById: new Map([[SHARED_TOPIC_ID, TOPIC_FACTS]]),
+  topics: new Map(TOPICS.map((each) => [each.name, each])),
+  topicsById: new Map(TOPICS.map((each) => [each.topicId, each])),
 };
 
 /** Longer than any response should take. */
@@ -151,6 +163,11 @@ export class GroupWorld {
         "group.consumer.min.heartbeat.interval.ms=50",
         "group.consumer.heartbeat.interval.ms=300",
         "group.consumer.migration.policy=bidirectional",
+        "group.streams.min.session.timeout.ms=100",
+        "group.streams.session.timeout.ms=2000",
+        "group.streams.initial.rebalance.delay.ms=100",
+        "group.streams.assignment.interval.ms=200",
+        "group.streams.num.standby.replicas=1",
       ],
     });
     const coordinator = new GroupCoordinator({
@@ -486,7 +503,7 @@ function describeGroupState(group: Group): string | null {
   const texts = [...members.values()].map((each) => {
     const held = [each.assigned, each.pendingRevocation].map((
       some,
-    ) => [...some.get(SHARED_TOPIC_ID) ?? []]);
+    ) => [...some].sort());
     return `${each.memberId} ${each.memberEpoch} ${each.state} ${
       JSON.stringify(held)
     }`;

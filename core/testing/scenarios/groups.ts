@@ -35,20 +35,26 @@ const HEALING_MS = 30_000;
 export const groupScenario: Scenario = {
   name: "groups",
   shows: "groups keep what they have acknowledged, and one owner a partition",
-  async run(run) {
-    const { seed, random } = run;
-    const loop = new SimLoop();
-    const net = new SimNet(loop, new SimRandom(seed + 1));
-    const server = simHost(seed, {
-      name: "coordinator",
-      loop,
-      net,
-      disk: { syncDelayMs: random.pick([0.1, [0.1, 30]]) },
-    });
-    const client = simHost(seed + 2, { name: "members", loop, net });
-    await client.run(() => story(run, server, client), { limitMs: LIMIT_MS });
-  },
+  run: (run) => onTwoHosts(run, story),
 };
+
+/** Runs a story with one host for the group coordinator and one for the members. */
+export async function onTwoHosts(
+  run: ScenarioRun,
+  story: (run: ScenarioRun, server: SimHost, client: SimHost) => Promise<void>,
+): Promise<void> {
+  const { seed, random } = run;
+  const loop = new SimLoop();
+  const net = new SimNet(loop, new SimRandom(seed + 1));
+  const server = simHost(seed, {
+    name: "coordinator",
+    loop,
+    net,
+    disk: { syncDelayMs: random.pick([0.1, [0.1, 30]]) },
+  });
+  const client = simHost(seed + 2, { name: "members", loop, net });
+  await client.run(() => story(run, server, client), { limitMs: LIMIT_MS });
+}
 
 async function story(
   run: ScenarioRun,
@@ -120,7 +126,7 @@ async function untilResponse(
 }
 
 /** Runs and restarts the coordinator; the last run has no faults. */
-async function liveAll(
+export async function liveAll(
   { random, logger }: ScenarioRun,
   { world, server, client }: {
     readonly world: GroupWorld;

@@ -175,8 +175,8 @@ export class KraftCluster {
   }
 
   /** Runs `kq broker start FILE` on these nodes and waits until each is ready. */
-  startKq(nodes = this.nodes): Promise<void> {
-    const { kq, kqEnv } = this.#options;
+  startKq(nodes = this.nodes, kq = this.#options.kq): Promise<void> {
+    const { kqEnv } = this.#options;
     const command = kq === undefined ? kqCommand() : [kq];
     return this.#start(
       nodes,

@@ -112,15 +112,28 @@ export function decideHeartbeat(
     ],
     member,
     hasMoved,
-    // A member that reports other tasks may have missed a response.
     sendsTasks: request.memberEpoch === JOINING_EPOCH ||
+      member.memberEpoch !== request.memberEpoch ||
       !isSame(member.assigned, updated.assigned) ||
-      (reported !== null && !isSame(member.assigned, reported)),
+      mustRepeatTasks(member, reported, next.delay),
     delay: next.delay,
     configured,
     initialDelayEndMs,
     offsets,
   };
+}
+
+/**
+ * A member that reports other tasks may have missed a response. If a new target is due and
+ * nothing must be revoked, it gets its tasks with the next epoch instead.
+ */
+function mustRepeatTasks(
+  member: StreamsMember,
+  reported: Assignment | null,
+  delay: Status | null,
+): boolean {
+  return reported !== null && !isSame(member.assigned, reported) &&
+    (delay === null || member.pendingRevocation.size > 0);
 }
 
 function reportedTasks(

@@ -27,7 +27,7 @@ export const BLANK_RESPONSE: StreamsGroupHeartbeatResponse = {
   acceptableRecoveryLagLegacy: 0,
   taskOffsetIntervalMs: 0,
   acceptableRecoveryLag: -1,
-  status: null,
+  status: [],
   activeTasks: null,
   standbyTasks: null,
   warmupTasks: null,

@@ -153,7 +153,7 @@ export class StreamsGroups {
       });
     } else shard.append(decideRemoval(group, new Set([memberId])));
     return {
-      response: { ...BLANK_RESPONSE, memberId, memberEpoch, status: [] },
+      response: { ...BLANK_RESPONSE, memberId, memberEpoch },
       missingTopics: [],
     };
   }

@@ -1,0 +1,102 @@
+// A Java word count in a streams group keeps exact counts while its broker is replaced:
+// Apache Kafka by kq and back, with the application running, and then kq by 0.12.0 and
+// back, with the classic protocol in between.
+//
+//   scripts/deno run -A scripts/kills/streams_group_swaps.ts [EXECUTABLE_OF_0.12.0]
+//
+// Needs Java 17 and Maven. Exits with 1 if a check fails, and keeps the files.
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { waitUntil } from "../../core/testing/wait_until.ts";
+import { KraftCluster, runKq } from "../harness/brokers/kraft_cluster.ts";
+import { releasedCommand } from "./released_command.ts";
+import { JavaWordCount } from "./streams/java_word_count.ts";
+
+/** 0.12.0, the last release without streams groups. */
+const OLD_RELEASE = "1d9af019";
+
+const work = await Deno.makeTempDir({ prefix: "kq-streams-group-swaps-" });
+
+async function groupOf(
+  count: JavaWordCount,
+): Promise<{ type: string; memberIds: string[] }> {
+  const [{ type, members }] = JSON.parse(
+    await count.kq("group describe words --sample 0s -o json"),
+  );
+  return {
+    type,
+    memberIds: members.map((each: { memberId: string }) => each.memberId)
+      .sort(),
+  };
+}
+
+async function swapWithKafka(
+  cluster: KraftCluster,
+  count: JavaWordCount,
+): Promise<void> {
+  const [node] = cluster.nodes;
+  await count.catchUp("on Apache Kafka");
+  const before = await groupOf(count);
+  equal(before.type, "streams");
+  await cluster.stop();
+  await cluster.startKq();
+  deepEqual(await groupOf(count), before);
+  // It sends the topology that Kafka has stored, and Kafka later reads kq's records of it.
+  count.startInstance(2);
+  await count.awaitStandbys(2);
+  await count.catchUp("kq has taken over");
+  const grown = await groupOf(count);
+  await cluster.stop();
+  const { code, output } = await runKq(node, ["kraft", "export", node.file]);
+  equal(code, 0, output);
+  await cluster.startKafka();
+  deepEqual(await groupOf(count), grown);
+  await count.stopInstance(2, "SIGTERM");
+  await count.catchUp("back on Apache Kafka");
+  await cluster.stop();
+  await cluster.startKq();
+  await count.catchUp("on kq again");
+}
+
+async function swapWithOldRelease(
+  cluster: KraftCluster,
+  count: JavaWordCount,
+): Promise<void> {
+  const old = Deno.args[0] ?? await releasedCommand(OLD_RELEASE, work);
+  // Its members stay in the log.
+  await count.stopInstance(1, "SIGKILL");
+  await cluster.stop();
+  await cluster.startKq(cluster.nodes, old);
+  deepEqual(await groupOf(count), { type: "classic", memberIds: [] });
+  const rejected = count.startInstance(1);
+  await waitUntil(() => rejected.hasEnded, "the application to fail", {
+    timeoutMs: 120_000,
+  });
+  match(
+    Deno.readTextFileSync(`${work}/instance-1.log`),
+    /UnsupportedVersionException/,
+  );
+  count.startInstance(1, "classic");
+  await count.catchUp("on 0.12.0, with the classic protocol");
+  await count.stopInstance(1, "SIGTERM");
+  await cluster.stop();
+  await cluster.startKq();
+  count.startInstance(1);
+  await count.catchUp("upgraded, with the streams protocol");
+  equal((await groupOf(count)).type, "streams");
+}
+
+{
+  await using cluster = await KraftCluster.start({ directory: work });
+  const clientFile = `${work}/client.properties`;
+  Deno.writeTextFileSync(
+    clientFile,
+    `bootstrap.servers=${cluster.bootstrap}\n`,
+  );
+  await using count = await JavaWordCount.start(work, clientFile);
+  count.startInstance(1);
+  await swapWithKafka(cluster, count);
+  await swapWithOldRelease(cluster, count);
+  console.log(`${await count.finish()} words counted exactly once`);
+}
+await Deno.remove(work, { recursive: true });
