@@ -64,3 +64,31 @@ Deno.test("unchanged brokers cause no write", () =>
     await foreign.meet({ brokers } as unknown as ClusterImage);
     deepEqual(written, ["create /admin/kq_foreign_broker_2"]);
   }));
+
+Deno.test("streams groups are supported once the last older broker is upgraded", () =>
+  withCoordinator(async ({ host }, coordinator, join) => {
+    const { cluster } = await join(1);
+    equal(cluster.supportsStreamsGroups, true);
+    const znodes = await coordinator.connect();
+    const older = {
+      endpoints: TEST_ENDPOINTS,
+      rack: null,
+      features: {},
+      isKq: true,
+    };
+    await registerBroker({ host, znodes }, 2, older, { timeoutMs: 0 });
+    await sleep(host.clock, 100);
+    deepEqual([cluster.supportsStreamsGroups, cluster.isMixed], [false, false]);
+    await cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [1, 2]]]),
+    });
+    await znodes.close();
+    const late = await join(3);
+    const support = (): boolean[] =>
+      [cluster, late.cluster].map((each) => each.supportsStreamsGroups);
+    deepEqual(support(), [false, false], "it may return with the same release");
+    await join(2);
+    await sleep(host.clock, 100);
+    deepEqual(support(), [true, true]);
+  }));

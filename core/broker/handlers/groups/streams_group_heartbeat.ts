@@ -72,7 +72,14 @@ export const streamsGroupHeartbeat = serve(
         ),
       };
     },
-    failure: (failure) => ({ ...BLANK_RESPONSE, ...failure }),
+    failure: ({ errorCode, errorMessage }) => ({
+      ...BLANK_RESPONSE,
+      errorCode,
+      // Kafka omits a message that says no more than the code.
+      errorMessage: errorMessage === KafkaError.ofCode(errorCode).message
+        ? null
+        : errorMessage,
+    }),
   },
 );
 
