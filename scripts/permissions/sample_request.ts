@@ -70,10 +70,10 @@ function sample(
   }
   if (type === "uuid") return options.topicId;
   const named = VALUES.find(([pattern]) => pattern.test(name))?.[1];
-  if (typeof named === "string") {
+  if (typeof named === "string" && type === "string") {
     return named.replace("@", prefix) + (index || "");
   }
-  if (named !== undefined) return named;
+  if (typeof named === "number") return named;
   if (type === "int32" && /^(index|partition(s|Index(es)?|Id)?)$/.test(name)) {
     return index;
   }
