@@ -1,11 +1,19 @@
 // scripts/conformance/zookeeper/shell_scripts.ts compares the shells' output with ZooKeeper's.
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { startCoordinator } from "../../core/ensemble/coordinator_server.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { loadCoordinatorConfig } from "../../core/platform/config/coordinator/coordinator_config_load.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import type { Host } from "../../core/platform/host/host.ts";
 import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { startZnodeServer } from "../../core/testing/fakes/znode_server.ts";
+import {
+  identity,
+  testAuthority,
+} from "../../core/testing/fixtures/certificates.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 import { simHost } from "../../core/testing/sim/host.ts";
 import { runScript } from "../../core/tools/cli/run_script.ts";
@@ -120,3 +128,62 @@ Deno.test("a link zkServer.sh finds the configuration beside its directory", () 
       match(out, /^Error contacting service/m);
     }
   }));
+
+Deno.test("the shells connect with TLS by Kafka's and by ZooKeeper's settings", async () => {
+  const host = denoHost();
+  const folder = await Deno.makeTempDir();
+  const file = (name: string, text: string) => {
+    Deno.writeTextFileSync(`${folder}/${name}`, text, { mode: 0o600 });
+    return `${folder}/${name}`;
+  };
+  const authority = testAuthority();
+  const own = identity(authority, "ann", { hosts: ["localhost"] });
+  const stores = [
+    `zookeeper.ssl.keyStore.location=${
+      file("ann.pem", own.privateKey + own.chain)
+    }`,
+    `zookeeper.ssl.trustStore.location=${
+      file("ca.crt", authority.certificate)
+    }`,
+  ];
+  const port = freePorts();
+  const lines = [
+    ...stores,
+    `dataDir=${folder}/data`,
+    `secureClientPort=${port}`,
+    "clientPortAddress=127.0.0.1",
+    "admin.enableServer=false",
+  ];
+  const { config } = loadCoordinatorConfig({
+    file: { name: "zoo.cfg", bytes: encodeUtf8(lines.join("\n")) },
+  });
+  const server = await startCoordinator({ host, config, logger: () => {} });
+  const properties = ["zookeeper.client.secure=true", ...stores];
+  const kafka = [
+    "zookeeper.ssl.client.enable=true",
+    ...stores.map((line) => line.replace("Store", "store")),
+  ];
+  const zkCli = `zkCli.sh -server localhost:${port}`;
+  for (
+    const [line, env] of [
+      [`${zkCli} whoami`, { CLIENT_JVMFLAGS: `-D${properties.join(" -D")}` }],
+      [
+        `${zkCli} -client-configuration ${
+          file("client", properties.join("\n"))
+        } whoami`,
+        {},
+      ],
+      [
+        `zookeeper-shell.sh localhost:${port} whoami -zk-tls-config-file ${
+          file("kafka", kafka.join("\n"))
+        }`,
+        {},
+      ],
+    ] as const
+  ) {
+    const { out, err } = await script(host, line, { env });
+    match(out + err, /^x509: CN=ann$/m);
+  }
+  await server.shutdown();
+  await Deno.remove(folder, { recursive: true });
+});

@@ -4,7 +4,7 @@
 // usage: scripts/deno run -A scripts/conformance/zookeeper_tests/main.ts [OPTION…] [NAME…]
 // short: scripts/deno run -A scripts/conformance/zookeeper_tests/main.ts --sample
 //
-// It has the options and needs of ../kafka_tests/main.ts, with --zookeeper in place of --kafka.
+// It has the options and requirements of ../kafka_tests/main.ts, with --zookeeper in place of --kafka.
 
 import {
   SMALL_JVM,
