@@ -6,7 +6,11 @@ import {
   listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
+import {
+  cellText,
+  printable,
+  printRows,
+} from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { BrokerRow } from "../../core/broker/features/console/rows.ts";
 import { joinHostPort } from "../../core/platform/host/node/connection.ts";
@@ -66,7 +70,14 @@ export default command({
         { field: "address" },
         { field: "rack", wide: true },
         { field: "state" },
-        { field: "version" },
+        {
+          field: "version",
+          // With the commit, the table would not fit 80 columns.
+          terminalText: ({ version }) =>
+            flags.output === "wide"
+              ? cellText(version)
+              : cellText(version).split("+")[0],
+        },
         { field: "leaderCount", heading: "LEADERS" },
         { field: "replicaCount", heading: "REPLICAS" },
         {
