@@ -140,7 +140,7 @@ export default command({
     receipt.onWritten = () => {};
     const endWatch = watchRetries(context, writer.producer.cluster, topic);
     try {
-      while (failure === null) {
+      for (let isFirst = true; failure === null; isFirst = false) {
         let record: ReturnType<LineReader["next"]> | null = lines.next();
         if (record instanceof Promise) {
           record = await record;
@@ -148,7 +148,7 @@ export default command({
           if (record === null || context.interrupted.aborted) break;
           writer.noteWait();
         }
-        if (lines.place.number === 1) {
+        if (isFirst) {
           // Unlike a send, this fails at once for a wrong password.
           failure = await untilInterrupted(
             context,
@@ -162,7 +162,7 @@ export default command({
           if (context.interrupted.aborted) break;
         }
         // The first record shows whether the topic can be written to at all.
-        if (flags.sync || lines.place.number === 1) {
+        if (flags.sync || isFirst) {
           await writer.producer.flush();
           writer.noteWait();
         }

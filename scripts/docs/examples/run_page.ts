@@ -26,7 +26,6 @@ export const ELSEWHERE: readonly (readonly [RegExp, string])[] = [
     /^kq (cluster recover|coordinator restore)/,
     "scripts/checks/disaster-recovery",
   ],
-  [/^kq kafka-topics\.sh /, "scripts/conformance/kafka_scripts/compare.ts"],
   [/^kq streams (run|reset) /, "commands/streams/streams_test.ts"],
   [/^kq streams state /, "commands/streams/state_test.ts"],
   [/^kq streams status /, "scripts/released/scenarios/streams.ts"],
