@@ -38,7 +38,7 @@ export default command({
     all: {
       kind: "switch",
       doc:
-        "Include brokers that are gone in every output format, not only in tables",
+        "Show gone, drained and removed brokers as such also in a pipe, or with -o",
     },
     ...listingFlags,
     ...outputFlags,
@@ -57,13 +57,14 @@ export default command({
       flags,
       async (admin) => {
         await noteIfHidden(context, admin, "topics");
-        // Scripts count these rows to learn how many brokers to wait for.
         const fencedIds = isTable || flags.all
           ? await readFencedIds(admin) ?? []
           : [];
         return await brokerRows(admin, nowMs, fencedIds);
       },
     );
+    // Scripts count the rows, and compare the state with "up".
+    const showsAll = flags.all || isTable && context.out.isTerminal;
     await printRows(context.out, flags.output, {
       columns: [
         { field: "id" },
@@ -96,11 +97,19 @@ export default command({
         { field: "certificates", wide: true },
       ],
       nameField: "id",
-      rows: rows.map((row) =>
-        isTable ? { ...row, state: stateText(row) } : row
-      ),
+      rows: rows.filter(({ state }) => showsAll || state !== "gone").map((
+        row,
+      ) => isTable ? { ...row, state: stateText(row, showsAll) } : row),
     });
     if (!isTable) return;
+    for (const row of showsAll ? [] : rows) {
+      if (row.state !== "gone" && !row.isDrained && !row.isRemoved) continue;
+      context.note(
+        `broker ${row.id}: ${
+          stateText(row, true)
+        } (--all shows this in the table)`,
+      );
+    }
     if (rows.every(({ version }) => version === null)) {
       context.note(
         "note: only kq brokers report their version and load, to users with the Describe permission on the cluster; " +
@@ -115,12 +124,12 @@ export default command({
   },
 });
 
-function stateText(row: BrokerRow): string {
+function stateText(row: BrokerRow, showsAll: boolean): string {
   return [
     row.state,
-    row.isDrained && "drained",
+    showsAll && row.isDrained && "drained",
     row.isInMaintenance && "maintenance",
-    row.isRemoved && "removed",
+    showsAll && row.isRemoved && "removed",
   ]
     .filter(Boolean).join();
 }

@@ -57,6 +57,7 @@ Deno.test("replace removes a dead node completely, and the node stays out when i
     deepEqual(await holders(nodes, "orders"), [1, 2, 4, 5]);
     await kq("wait cluster --healthy --for 30s");
     await kq("kraft remove-voter 3");
+    await kq("kafka-cluster.sh unregister --id 3", { table: kafkaScripts });
     await kq("kraft remove-voter 9", { exitCode: 1 });
     await kq("broker replace 3 5");
     equal((await kq("broker list --all -o name")).stdout, "1\n2\n4\n5\n");
@@ -67,7 +68,7 @@ Deno.test("replace removes a dead node completely, and the node stays out when i
       /Controller 3 is not a voter: this node was removed.*kq broker add 3/,
     );
     await kq("topic create five --replication-factor 5", { exitCode: 1 });
-    match((await kq("broker list")).stdout, /^3 .*up,removed/m);
+    match((await kq("broker list --all")).stdout, /^3 .*up,removed/m);
     deepEqual(voters(world), [1, 2, 4, 5]);
     await kq("cluster health");
 
@@ -109,7 +110,7 @@ Deno.test("remove changes nothing if it would lose records or the quorum", () =>
       ] as const
     ) match((await kq(`broker ${line}`, { exitCode })).stderr, reason);
     deepEqual(voters(world), [1, 2, 3, 4]);
-    doesNotMatch((await kq("broker list")).stdout, /removed/);
+    doesNotMatch((await kq("broker list --all")).stdout, /removed/);
   }));
 
 Deno.test("remove continues after an interruption, and redirects a move to a node that has died", () =>
@@ -140,7 +141,7 @@ for (
 ) {
   Deno.test(`a new disk keeps a node's marks, but a new node after ${removal} has none`, () =>
     withFourNodes(async ({ world, kq }) => {
-      const list = async () => (await kq("broker list")).stdout;
+      const list = async () => (await kq("broker list --all")).stdout;
       await kq("broker demote 4 --maintenance");
       await kq("broker drain 4");
       await stop(world, 4);
@@ -154,6 +155,9 @@ for (
 
       await stop(world, 4);
       match(await list(), /^4 .*gone,drained/m);
+      const piped = await kq("broker list");
+      doesNotMatch(piped.stdout, /^4/m);
+      match(piped.stderr, /broker 4: gone,drained/);
       equal((await kq("broker list -o name")).stdout, "1\n2\n3\n");
       await kq(removal, removal.includes(".sh") ? { table: kafkaScripts } : {});
       doesNotMatch(await list(), /^4/m);
@@ -206,5 +210,5 @@ Deno.test("with a coordinator ensemble, replace and remove work on dead brokers"
     await kq("wait cluster --healthy --for 1m");
     await world.start(2);
     await world.start(3);
-    match(await kq("broker list"), /^3 .*up,removed/m);
+    match(await kq("broker list --all"), /^3 .*up,removed/m);
   }));

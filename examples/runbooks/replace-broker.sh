@@ -9,5 +9,13 @@ shift 2
 
 offline=$(kq topic describe --unavailable -o name)
 [ -z "$offline" ] || { echo "partitions without a leader cannot be moved, in:" $offline >&2; exit 1; }
-kq broker replace "$old" "$new" "$@"
+kq broker add "$new" --dry-run >/dev/null # fails unless it is running
+if kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null; then
+  kq broker replace "$old" "$new" "$@"
+else
+  # Apache Kafka and earlier releases would reject a caller's own removal of the voter after kq broker replace.
+  kq broker drain "$old" "$@"
+  kq broker add "$new" "$@"
+  echo "to take node $old out of the cluster, run kq broker remove $old" >&2
+fi
 kq wait cluster --healthy --ensemble --for 10m

@@ -9,6 +9,7 @@ import type { ClusterImage, RegisteredBroker } from "./cluster_image.ts";
 import { placesOf, spreadOf } from "./failure_domains.ts";
 import {
   type BrokerStatus,
+  canTakeReplicas,
   placementCandidates,
 } from "./broker_eligibility.ts";
 import { isDrained, removedBrokers } from "./broker_marks.ts";
@@ -69,11 +70,16 @@ export function openBrokers(
   replicationFactor: number,
   { isDiskFull = () => false, offline = [] }: PlacementFacts = {},
 ): RegisteredBroker[] {
+  const withStatus = (broker: RegisteredBroker) => ({
+    ...statusOf(image, broker),
+    broker,
+  });
+  const live = [...image.brokers.values()].map(withStatus);
+  // The status of an offline broker can take a scan of all partitions.
+  const needsOffline =
+    live.filter((each) => canTakeReplicas(each)).length < replicationFactor;
   const ranked = placementCandidates(
-    [...image.brokers.values(), ...offline].map((broker) => ({
-      ...statusOf(image, broker),
-      broker,
-    })),
+    needsOffline ? [...live, ...offline.map(withStatus)] : live,
     replicationFactor,
   );
   const candidates = ranked.map(({ broker }) => broker);

@@ -61,8 +61,21 @@ export function orderLeaders(
     leaders[index] = leader;
   }
   const totalShares = leaderShares(layout, led);
-  const mayLead = (broker: number): boolean =>
-    totalShares[broker] !== null && reluctance[broker] === 0;
+  // A demoted broker still leads its only replicas and later topics, so each topic is judged by itself.
+  const topicLeaders = new Map(
+    [...evenTopics ? layout.byTopic() : []].map(([topic, some]) => [
+      topic,
+      new Set([
+        ...balanced,
+        ...some.flatMap((
+          index,
+        ) => [partitions[index].before[0], leaders[index]]),
+      ]),
+    ]),
+  );
+  const mayLead = (index: number, broker: number): boolean =>
+    totalShares[broker] !== null &&
+    topicLeaders.get(partitions[index].source.topic)!.has(broker);
   /** By partition: how many partitions of its topic each broker leads, if that has been evened out. */
   const topicLed: (number[] | undefined)[] = partitions.map(() => undefined);
   const spread = (
@@ -98,7 +111,7 @@ export function orderLeaders(
   const mayReorder = (index: number, from: number, to: number): boolean => {
     const { now, source } = partitions[index];
     return !source.isFixed && source.leader >= 0 && now.includes(to) &&
-      mayLead(from) && mayLead(to);
+      mayLead(index, from) && mayLead(index, to) && reluctance[to] === 0;
   };
   const topics = evenTopics
     ? [...layout.byTopic().values()].filter((some) =>
@@ -114,7 +127,12 @@ export function orderLeaders(
       counts[leaders[index]]++;
       topicLed[index] = counts;
     }
-    spread(some, counts, equalShares(counts, mayLead), mayReorder);
+    spread(
+      some,
+      counts,
+      equalShares(counts, (broker) => mayLead(some[0], broker)),
+      mayReorder,
+    );
   }
   // The totals are evened out only in ways that leave each topic as even as it is.
   spread(

@@ -538,3 +538,26 @@ Deno.test("balancing leaves a partition without a leader where it is", () => {
     );
   }
 });
+
+Deno.test("even topics give no leader back to a demoted broker", () => {
+  const partitions = [
+    ...Array.from(
+      { length: 12 },
+      (_, index) => partition(index, index % 2 ? [1, 2, 3] : [2, 1, 3]),
+    ),
+    { ...partition(0, [3]), topic: "single" },
+  ];
+  const holders = [1, 2, 3, 4];
+  const { moves } = planReassignment(
+    partitions,
+    holders.map((id) => broker(id)),
+    {
+      holders,
+      replicationFactor: null,
+      even: [4],
+      evenTopics: true,
+    },
+  );
+  ok(moves.some(({ to }) => to[0] === 4));
+  deepEqual(moves.filter(({ to }) => to[0] === 3), []);
+});
