@@ -121,10 +121,8 @@ export class BrokerServices {
       security: links,
       metrics: metrics.replication,
       isDiskFull: () => logDirs.isAnyFull,
-      // A fetcher serves all directories, so one hanging disk must not make it wait.
-      queuedWriteMaxBytes: logDirs.directories.length > 1
-        ? Infinity
-        : configuration.budgets.queuedWriteBytes,
+      queuedWriteMaxBytes: configuration.budgets.queuedWriteBytes /
+        logDirs.directories.length,
       rebuild,
       onSilent: (brokerId) => this.peers.disconnect(brokerId),
       logger: loggerOf("replication"),

@@ -45,6 +45,11 @@ export class LeaderSession<P> {
     return this.#wanted.size;
   }
 
+  /** The wanted partitions, in the order in which they joined. */
+  partitions(): P[] {
+    return [...this.#wanted.keys()];
+  }
+
   /**
    * The position that the leader's response refers to; `undefined` if it is obsolete: the
    * partition is no longer wanted, or is wanted from another position.

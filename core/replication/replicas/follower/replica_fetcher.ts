@@ -68,7 +68,7 @@ export interface ReplicaFetcherOptions {
   /** Connections on which no long poll delays a request. */
   readonly lookups: BrokerCalls;
   readonly throttle: ReplicationThrottle;
-  /** While a log directory has this much to write, nothing more is fetched. */
+  /** While a log directory has this much to write, its partitions are not fetched. */
   readonly queuedWriteMaxBytes: number;
   /** Called for each fetch response, which shows that the leader can be reached. */
   readonly onResponse: (leaderId: number, hasRecords: boolean) => void;
@@ -264,15 +264,12 @@ export class ReplicaFetcher {
     const all = this.#unwritten;
     this.#unwritten = [];
     // A log directory writes in order.
-    const last = new Map<PartitionLog["writer"], Promise<void>>();
-    for (const { log, written } of all) last.set(log.writer, written);
-    await this.#awaitWithTimeout([...last.values()]);
-    // Otherwise a follower that is behind queues a fetch's records for each of its partitions.
-    for (const [writer, written] of last) {
-      if (writer && writer.queuedBytes >= this.#options.queuedWriteMaxBytes) {
-        await writer.unlessStalled(() => written).catch(() => {});
-      }
-    }
+    const last = new Map<PartitionLog["writer"], Unwritten>();
+    for (const each of all) last.set(each.log.writer, each);
+    await this.#awaitWithTimeout(
+      Array.from(last.values(), ({ written }) => written),
+    );
+    const drains = this.#pauseFullDirectories(last.values(), all);
     for (const { partition, log, asked, endOffset, written, follow } of all) {
       const isAsked = this.#session.asked(partition) === asked;
       const isWritten = log.written === null && log.isOpen &&
@@ -281,18 +278,49 @@ export class ReplicaFetcher {
         const done = isWritten
           ? follow()
           : written.then(() => follow() ?? undefined);
+        const drained = drains.get(log.writer);
         // After a metadata update, `#resume` has taken care of it.
         if (!isAsked || this.#isClosed) done?.catch(() => {});
-        else if (done === null) this.#resume(partition);
-        else {this.#runner.awaitDisk(
-            partition,
-            done,
-            isWritten ? "short" : "long",
-          );}
+        else if (drained !== undefined) {
+          const both = Promise.all([done, drained]).then(() => {});
+          this.#runner.awaitDisk(partition, both, "long");
+        } else if (done === null) this.#resume(partition);
+        else {
+          this.#runner.awaitDisk(partition, done, isWritten ? "short" : "long");
+        }
       } catch (error) {
         if (isAsked) this.#appendFailed(partition, error);
       }
     }
+  }
+
+  /**
+   * Leaves out the partitions of each directory whose queue is full, until it has written the
+   * last response. Otherwise a follower that is behind queues records for all its partitions.
+   * Those that got nothing resume first, so that they are served next.
+   *
+   * @returns What the partitions that got records must wait for, by directory.
+   */
+  #pauseFullDirectories(
+    lastWrites: Iterable<Unwritten>,
+    all: readonly Unwritten[],
+  ): Map<PartitionLog["writer"], Promise<void>> {
+    const drains = new Map<PartitionLog["writer"], Promise<void>>();
+    for (const { log, written } of lastWrites) {
+      const { writer } = log;
+      const isFull = writer &&
+        writer.queuedBytes >= this.#options.queuedWriteMaxBytes;
+      if (!isFull || log.written === null || this.#isClosed) continue;
+      const drained = written.catch(() => {});
+      drains.set(writer, drained);
+      const served = new Set(all.map(({ partition }) => partition));
+      for (const partition of this.#session.partitions()) {
+        if (partition.log?.writer === writer && !served.has(partition)) {
+          this.#runner.pause(partition, drained);
+        }
+      }
+    }
+    return drains;
   }
 
   async #fetchOnce(): Promise<void> {

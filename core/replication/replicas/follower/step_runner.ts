@@ -73,7 +73,7 @@ export class StepRunner {
         result = await next.value;
       }
     };
-    this.#pause(
+    this.pause(
       partition,
       (queue?.run(advance) ?? advance()).catch((error) =>
         expectsErrors && isRequestFailure(error)
@@ -103,10 +103,11 @@ export class StepRunner {
   }
 
   backOff(partition: Partition, maxMs: number = Infinity): void {
-    this.#pause(partition, this.#backoff(maxMs));
+    this.pause(partition, this.#backoff(maxMs));
   }
 
-  #pause(partition: Partition, until: Promise<void>): void {
+  /** Waits for something other than work on the log. `until` must not reject. */
+  pause(partition: Partition, until: Promise<void>): void {
     this.#options.leaveSession(partition);
     this.#options.holds.pause(partition, until);
   }
