@@ -1,7 +1,3 @@
-// What the examples of README.md assume.
+// The examples of README.md start their own broker, as those of the quick start do.
 
-import type { Shell } from "../shell.ts";
-
-export async function scene(shell: Shell): Promise<void> {
-  await shell.broker();
-}
+export { scene } from "./quick_start.ts";
