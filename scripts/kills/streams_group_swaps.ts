@@ -5,6 +5,8 @@
 //   scripts/deno run -A scripts/kills/streams_group_swaps.ts [EXECUTABLE_OF_0.12.0]
 //
 // Needs Java 17 and Maven. Exits with 1 if a check fails, and keeps the files.
+//
+// short: scripts/deno run -A scripts/kills/streams_group_swaps.ts
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { waitUntil } from "../../core/testing/wait_until.ts";
