@@ -31,10 +31,16 @@ export function coordinatorLogins(
   config: CoordinatorConfig,
   texts: ReadonlyMap<string, string>,
 ): SaslUsers | undefined {
-  const users = usersOf(
-    javaLogins(context, ZOOKEEPER_VARIABLES),
-    config["sasl.serverconfig"],
-  );
+  const sections = javaLogins(context, ZOOKEEPER_VARIABLES);
+  const section = config["sasl.serverconfig"];
+  if (section !== "Server" && !sections.has(section)) {
+    context.note(
+      `sasl.serverconfig: the JAAS file has no section ${
+        JSON.stringify(section)
+      }; using Server, if it exists`,
+    );
+  }
+  const users = usersOf(sections, section) ?? usersOf(sections, "Server");
   if (users === undefined) return undefined;
   const superPassword = config["SASLAuthenticationProvider.superPassword"];
   if (superPassword?.reveal()) users.set("super", superPassword);

@@ -415,13 +415,22 @@ class Starting {
       host: config["admin.serverAddress"],
       port: config["admin.serverPort"],
     };
-    const tls = config["admin.forceHttps"] ? await this.#tls.forAdmin() : null;
     try {
+      const tls = config["admin.forceHttps"]
+        ? await this.#tls.forAdmin()
+        : null;
       const { startAdminServer } = await import("./server/admin_server.ts");
       const admin = await startAdminServer(view, address, tls, logger);
       this.#closes.push(() => admin.close());
       return admin;
     } catch (error) {
+      if (error instanceof ConfigError) {
+        logger(
+          `No admin server, because admin.forceHttps needs ssl.quorum.keyStore.location: ${error.message}`,
+          WARN,
+        );
+        return null;
+      }
       if (!(error instanceof Error && error.name === "HostError")) throw error;
       logger(
         `No admin server: ${error.message}; set admin.serverPort, or admin.enableServer=false`,

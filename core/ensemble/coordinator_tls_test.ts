@@ -170,3 +170,20 @@ Deno.test("ssl.protocol=TLSv1.3 disables TLS 1.2 for clients", () => {
     "TLSv1.3",
   ]]);
 });
+
+Deno.test("with admin.forceHttps and no keystore, the server starts without its admin server", () =>
+  withCoordinator(
+    [
+      "clientPort=0",
+      "clientPortAddress=127.0.0.1",
+      "admin.enableServer=true",
+      "admin.serverPort=0",
+      "admin.forceHttps=true",
+      "ssl.quorum.keyStore.location=",
+    ],
+    (_port, lines, adminPort) => {
+      equal(adminPort, undefined);
+      match(lines.join("\n"), /No admin server, because admin.forceHttps/);
+      return Promise.resolve();
+    },
+  ));

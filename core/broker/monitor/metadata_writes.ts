@@ -6,6 +6,7 @@ import type { Clock } from "../../platform/host/host.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 const STALL_MS = 10_000;
+const LATE_MS = 100;
 /** No later write may show that the cause is gone, so a denial is reported for this long. */
 const DENIAL_MS = 60_000;
 const STALL = `no write has completed for ${
@@ -43,7 +44,12 @@ export class MetadataWrites {
   }
 
   #startTimer(): void {
+    const dueMs = this.#clock.monotonicMs() + STALL_MS;
     this.#cancelTimer = this.#clock.after(STALL_MS, () => {
+      // If the broker itself was paused, the response may be waiting to be read.
+      if (this.#clock.monotonicMs() > dueMs + LATE_MS) {
+        return this.#startTimer();
+      }
       this.#isStalled = true;
       this.#logger(`Cannot write metadata: ${STALL}`, WARN);
     });

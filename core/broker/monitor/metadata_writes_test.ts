@@ -81,7 +81,7 @@ Deno.test("a connected broker whose writes do not complete logs that, and health
     await admin.close();
   }));
 
-Deno.test("a long queue of writes that makes progress is not reported", () => {
+Deno.test("neither a long queue of writes nor a pause of the broker is reported", () => {
   const sim = simHost(1);
   return sim.run(async () => {
     const { clock } = sim.host;
@@ -90,7 +90,9 @@ Deno.test("a long queue of writes that makes progress is not reported", () => {
     await Promise.all(
       [8000, 16_000, 24_000].map((ms) => writes.track(sleep(clock, ms))),
     );
-    await sleep(clock, 20_000);
+    writes.track(sleep(clock, 15_010));
+    sim.stall(15_000);
+    await sleep(clock, 40_000);
     deepEqual([lines, writes.problem], [[], null]);
   });
 });

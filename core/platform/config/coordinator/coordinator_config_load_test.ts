@@ -247,3 +247,15 @@ Deno.test("a server's JVM flag works or is reported, with and without the prefix
   ]);
   deepEqual([doubts, servers], [[], []]);
 });
+
+Deno.test("a malformed system property is corrected with a warning, as in Java", () => {
+  const { config, doubts } = load(
+    "enforceQuota=yes\nnio.sessionlessCnxnTimeout=5s\nrequest_throttle_max_requests=-1\ntcpKeepAlive=on",
+  );
+  deepEqual([
+    config.enforceQuota,
+    config["nio.sessionlessCnxnTimeout"],
+    config.requestThrottleLimit,
+  ], [false, 10_000, 0]);
+  equal(doubts.length, 3);
+});
