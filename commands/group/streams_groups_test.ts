@@ -167,12 +167,12 @@ test(
       equal(statusCode, StatusCode.MISSING_INTERNAL_TOPICS);
       return statusDetail;
     };
-    match(await detailOf("wide", 3), /Creation failed: wide \(.*factor/);
+    match(await detailOf("wide", 3), /cannot create wide \(.*factor/);
     await a.kq("acl add ANONYMOUS describe --topic denied");
     await a.kq("acl add ANONYMOUS alter cluster-action --cluster");
     match(
       await detailOf("denied", 1),
-      /Unauthorized to CREATE on topics denied/,
+      /needs the Create permission on denied/,
     );
     deepEqual(await a.kq("topic list -o name"), ["t"]);
   },

@@ -17,7 +17,7 @@ export const streamsGroupDescriptionUpdate = serve(
     handle: () => {
       throw new KafkaError(
         "UNSUPPORTED_VERSION",
-        "The broker has no streams group topology description plugin configured.",
+        "kq does not store topology descriptions, which need a Java plug-in.",
       );
     },
     failure: (failure) => ({ throttleTimeMs: 0, ...failure }),

@@ -67,7 +67,7 @@ export const streamsGroupHeartbeat = serve(
         ...response,
         status: response.status!.map((status) =>
           status.statusCode === StatusCode.MISSING_INTERNAL_TOPICS
-            ? { ...status, statusDetail: `${status.statusDetail}; ${problem}.` }
+            ? { ...status, statusDetail: `${status.statusDetail} ${problem}.` }
             : status
         ),
       };
@@ -102,7 +102,7 @@ async function createTopics(
     !mayCreateTopic(authorizer, name)
   );
   if (denied.length > 0) {
-    return `Unauthorized to CREATE on topics ${summarize(denied)}`;
+    return `This user needs the Create permission on ${summarize(denied)}`;
   }
   const taken = new Set<string>();
   const failures: string[] = [];
@@ -146,5 +146,5 @@ async function createTopics(
   );
   return failures.length === 0
     ? null
-    : `Creation failed: ${summarize(failures)}`;
+    : `The broker cannot create ${summarize(failures)}`;
 }

@@ -1,8 +1,7 @@
 // Whether a heartbeat comes from a member of the group, or one that may become a
 // member.
 //
-// Source: KIP-848; observed on Kafka 4.4. Programs compare the messages about an unknown
-// member and a wrong epoch, so those match Kafka's.
+// Source: KIP-848; observed on Kafka 4.4.
 
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
@@ -44,7 +43,7 @@ export function admit<M extends Member>(
   const there = group.members.get(memberId);
   if (memberEpoch !== JOINING_EPOCH) {
     const member = senderOf(group, request);
-    checkEpoch(group, member, memberEpoch, owned);
+    checkEpoch(member, memberEpoch, owned);
     return { member, isNew: false, replaced: null, records: [] };
   }
   const holder = instanceId === null ? null : group.staticMember(instanceId);
@@ -107,7 +106,7 @@ export function knownMember<M extends Member>(
   if (member !== undefined) return member;
   throw new KafkaError(
     "UNKNOWN_MEMBER_ID",
-    `Member ${memberId} is not a member of group ${group.groupId}.`,
+    `Group "${group.groupId}" has no member ${memberId}.`,
   );
 }
 
@@ -138,7 +137,6 @@ export function knownStaticMember<M extends Member>(
  * have missed the last response.
  */
 function checkEpoch(
-  { type }: ReconcilingGroup,
   member: Member,
   received: number,
   owned: Assignment | null,
@@ -148,11 +146,10 @@ function checkEpoch(
     member.memberEpoch !== STATIC_LEAVE_EPOCH && owned !== null &&
     isWithin(owned, member.assigned);
   if (missedResponse) return;
-  const relation = received > member.memberEpoch ? "greater" : "smaller";
   throw new KafkaError(
     "FENCED_MEMBER_EPOCH",
-    `The ${type} group member has a ${relation} member epoch (${received}) than the one known by the ` +
-      `group coordinator (${member.memberEpoch}). The member must abandon all its partitions and rejoin.`,
+    `Member ${member.memberId} is in epoch ${member.memberEpoch}, not ` +
+      `${received}. It must abandon all its partitions and rejoin.`,
   );
 }
 

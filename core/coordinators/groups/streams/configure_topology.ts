@@ -98,7 +98,7 @@ function readinessOf(
     return notReady(
       statusOf(
         "MISSING_SOURCE_TOPICS",
-        `Source topics ${summarize(missingSources)} are missing.`,
+        `Create the missing source topics: ${summarize(missingSources)}.`,
       ),
     );
   }
@@ -238,7 +238,9 @@ function checkInternalTopics(
     return notReady(
       statusOf(
         "MISSING_INTERNAL_TOPICS",
-        `Internal topics are missing: ${summarize([...missing.keys()])}`,
+        `The group waits for its internal topics: ${
+          summarize([...missing.keys()])
+        }.`,
       ),
       [...missing.values()],
     );

@@ -136,20 +136,20 @@ function delayOf(
   group: StreamsGroup,
   { config, initialDelayEndMs, now }: TargetInput,
 ): Status | null {
-  const delayedBy = (cause: string): Status =>
+  const delayedBy = (setting: string): Status =>
     statusOf(
       "ASSIGNMENT_DELAYED",
-      `Assignment delayed due to the configured ${cause}.`,
+      `The next assignment waits for ${setting}.`,
     );
   if (now.monotonicMs < initialDelayEndMs) {
-    return delayedBy("initial rebalance delay");
+    return delayedBy("streams.initial.rebalance.delay.ms");
   }
   const waitMs = remainingIntervalMs(
     group.targetTimestampMs,
     config["streams.assignment.interval.ms"],
     now.wallMs,
   );
-  return waitMs > 0 ? delayedBy("assignment interval") : null;
+  return waitMs > 0 ? delayedBy("streams.assignment.interval.ms") : null;
 }
 
 function runAssignor(

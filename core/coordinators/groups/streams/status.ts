@@ -1,6 +1,6 @@
 // The conditions that a heartbeat response reports without failing.
 //
-// Source: KIP-1071. Programs compare some of the details, so those match Kafka's.
+// Source: KIP-1071.
 
 export const StatusCode = {
   STALE_TOPOLOGY: 0,
