@@ -6,6 +6,7 @@ import { ConfigError } from "../platform/config/config_error.ts";
 import { didYouMean } from "../platform/config/did_you_mean.ts";
 import { parseJaasLine } from "../platform/security/sasl/jaas.ts";
 import {
+  defaultKerberosLogin,
   jaasCredentials,
   kerberosLogin,
   serviceNameOf,
@@ -106,7 +107,7 @@ export function clientLogin(config: LoginConfig): OwnLogin {
     : tokenLogin(config, options);
 }
 
-/** Without a keytab or a JAAS config, it uses the ticket from kinit, as librdkafka does. */
+/** librdkafka's keytab wins over a JAAS config, as its user name does. */
 function gssapiLogin(config: LoginConfig): OwnLogin {
   const key = "sasl.jaas.config";
   const keytab = config["sasl.kerberos.keytab"] || null;
@@ -126,10 +127,11 @@ function gssapiLogin(config: LoginConfig): OwnLogin {
       { key: "sasl.mechanism" },
     );
   }
+  if (entry === null && keytab === null) return defaultKerberosLogin(config);
   const credentials = entry ? jaasCredentials(entry.options, key) : {
     keytab,
-    principal: keytab && config["sasl.kerberos.principal"] || null,
-    ticketCache: keytab === null ? "" : null,
+    principal: config["sasl.kerberos.principal"] || null,
+    ticketCache: null,
   };
   return kerberosLogin(credentials, serviceNameOf(config, entry?.options));
 }

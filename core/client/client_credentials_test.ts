@@ -110,3 +110,33 @@ Deno.test("with JwtBearerJwtRetriever, the assertion is the grant", async () => 
     /private\.key\.file: expected a private key/,
   );
 });
+
+Deno.test("GSSAPI rejects passwords, and incomplete or conflicting JAAS options", () => {
+  const jaas = (options: string) => ({
+    "sasl.jaas.config":
+      `com.sun.security.auth.module.Krb5LoginModule required ${options};`,
+  });
+  for (
+    const [settings, pattern] of [
+      [{
+        "sasl.username": "a",
+        "sasl.password": "b",
+        "sasl.kerberos.keytab": "a.keytab",
+      }, /sasl.mechanism: .*also the default/],
+      [
+        { "sasl.jaas.config": "a.ScramLoginModule required;" },
+        /sasl.mechanism: .*does not use a.ScramLoginModule/,
+      ],
+      [jaas('keyTab="a.keytab"'), /expected useKeyTab=true/],
+      [{
+        ...jaas("useTicketCache=true serviceName=a"),
+        "sasl.kerberos.service.name": "b",
+      }, /service.name: expected "a"/],
+    ] as const
+  ) {
+    throws(
+      () => loginWith({ "sasl.mechanism": "GSSAPI", ...settings }),
+      pattern,
+    );
+  }
+});

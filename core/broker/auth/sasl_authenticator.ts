@@ -38,6 +38,8 @@ export interface LoginRules {
 interface LoginEvents {
   /** The client has authenticated. */
   readonly onDone: () => void;
+  /** One of the next frames may be an empty token. */
+  readonly onEmptyTokenExpected: () => void;
   /** The token is rejected. `onFailed` follows only if the client acknowledges the error. */
   readonly onTokenRejected: (reason: string) => void;
   /** The client must be disconnected after its response is sent. */
@@ -191,6 +193,7 @@ export class SaslAuthenticator {
 
   #begin(mechanism: string, isBare: boolean): void {
     const server = this.#rules.begin(mechanism);
+    if (isBare && mechanism === "GSSAPI") this.#events.onEmptyTokenExpected();
     this.#mechanism = mechanism;
     this.#phase = { name: "tokens", exchange: { mechanism, server, isBare } };
   }
@@ -305,7 +308,7 @@ export class SaslAuthenticator {
     }
     if (error instanceof AssertionError) throw error;
     const reason = error instanceof Error ? error.message : String(error);
-    throw new FrameError(`its user could not be looked up: ${reason}`);
+    throw new FrameError(`its credentials could not be verified: ${reason}`);
   }
 
   /** Delays each failure's response, to slow down password guessing. */

@@ -452,3 +452,18 @@ Deno.test("a rejected token is audited once, whether or not the client acknowled
     equal((await logIn(await broker.connect(1), sasl)).errorCode, 58);
     deepEqual(actions, ["authenticate", "authenticate"]);
   }, UNSECURED));
+
+Deno.test("Kerberos settings that no listener uses need neither the library nor a keytab", () =>
+  withBroker(async (broker) => {
+    const response = await logIn(
+      await broker.connect(1),
+      plainClient("bob", new Secret("x")),
+    );
+    equal(response.errorCode, 0);
+  }, {
+    "sasl.enabled.mechanisms": "GSSAPI,PLAIN",
+    "listener.name.clients.sasl.enabled.mechanisms": "PLAIN",
+    "listener.name.clients.gssapi.sasl.jaas.config":
+      "com.sun.security.auth.module.Krb5LoginModule required;",
+    "sasl.kerberos.principal.to.local.rules": "malformed",
+  }));

@@ -122,6 +122,7 @@ export class SaslListeners {
           counts.logins.count++;
           connection.admit();
         },
+        onEmptyTokenExpected: () => connection.allowEmptyFrame(),
         onTokenRejected: (reason) => recordFailure(reason, "warn"),
         onFailed: (reason) => {
           // The connection logs the reason when it closes.

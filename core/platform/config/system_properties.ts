@@ -3,6 +3,10 @@
 import type { Process } from "../host/host.ts";
 import type { Setting } from "./coordinator/coordinator_config_load.ts";
 
+interface Environment {
+  readonly process: Pick<Process, "env">;
+}
+
 /** Every JVM reads the first two before its command line, and the last one after it. */
 const withJvmVariables = (
   variables: readonly string[],
@@ -10,7 +14,7 @@ const withJvmVariables = (
 
 /** The `-Dkey=value` flags in environment variables, in the order in which they apply. */
 export function systemProperties(
-  context: { readonly process: Pick<Process, "env"> },
+  context: Environment,
   variables: readonly string[],
 ): Setting[] {
   return withJvmVariables(variables).flatMap((source) =>
@@ -23,4 +27,15 @@ export function systemProperties(
         },
       )
   );
+}
+
+/** The JAAS file that these flags name. */
+export function jaasPath(
+  context: Environment,
+  variables: readonly string[],
+): string | undefined {
+  return systemProperties(context, variables)
+    .findLast(({ key }) => key === "java.security.auth.login.config")
+    // Java also accepts "==FILE" and a file URL.
+    ?.text.replace(/^=?(file:(\/\/)?)?/, "");
 }

@@ -262,3 +262,25 @@ Deno.test("a rejected re-authentication is retriable, and a rejected first one i
     });
     await rejects(open({ login }), { errorName: "SASL_AUTHENTICATION_FAILED" });
   }));
+
+Deno.test("a request that comes before an overdue timer waits for re-authentication", async () => {
+  await withBroker(async (fake, open, sim) => {
+    const requestCounts: number[] = [];
+    const connection = await open({
+      login: async () => {
+        await sleep(sim.host.clock, 100);
+        requestCounts.push(fake.broker(1).seen(apiKeys.Metadata).length);
+        return 10_000;
+      },
+    });
+    const response = new Promise((resolve) =>
+      sim.host.clock.after(
+        1000,
+        () => resolve(connection.send(METADATA, NOTHING)),
+      )
+    );
+    sim.stall(11_000);
+    await response;
+    deepStrictEqual(requestCounts, [0, 0]);
+  });
+});

@@ -13,10 +13,11 @@ import { readNamedFile, textOf } from "./read_text.ts";
 import { UsageError } from "./usage_error.ts";
 import type { Setting } from "../../platform/config/coordinator/coordinator_config_load.ts";
 import { isServerProperty } from "../../platform/config/coordinator/server_properties.ts";
-import { systemProperties } from "../../platform/config/system_properties.ts";
+import {
+  jaasPath,
+  systemProperties,
+} from "../../platform/config/system_properties.ts";
 import { JMX, type JvmFlags } from "../../platform/config/jmx_flags.ts";
-
-const JAAS_PROPERTY = "java.security.auth.login.config";
 
 /** The flags that a JVM would get from the scripts of Kafka or, with its variables, of ZooKeeper. */
 export function jvmFlags(
@@ -71,11 +72,8 @@ export function javaLogins(
   context: CommandContext,
   variables: readonly string[] = ["KAFKA_OPTS"],
 ): JaasSections {
-  const property = systemProperties(context, variables)
-    .findLast(({ key }) => key === JAAS_PROPERTY);
-  if (property === undefined) return new Map();
-  // Java also accepts "==FILE" and a file URL.
-  const path = property.text.replace(/^=?(file:(\/\/)?)?/, "");
+  const path = jaasPath(context, variables);
+  if (path === undefined) return new Map();
   return parseJaasFile(textOf(readNamedFile(context, path), path), path);
 }
 

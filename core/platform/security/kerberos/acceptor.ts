@@ -1,19 +1,24 @@
 // Verifies the tickets of a listener's clients, which needs no KDC. The keytab is read for
 // each ticket, so it can be replaced while the broker runs.
 
+import { Serial } from "../../base/serial.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { ClientHost } from "../../host/host.ts";
 import { KerberosError } from "../../host/kerberos.ts";
 import { SaslError, type SaslServer } from "../sasl/mechanism.ts";
 import { CLOCK_SKEW } from "./client_errors.ts";
 import {
+  type KerberosCredentials,
   type KerberosEnvironment,
   newestKey,
   openEnvironment,
 } from "./environment.ts";
 import { type AcceptedTicket, GssapiServer } from "./gssapi.ts";
-import { jaasCredentials, type KerberosCredentials } from "./login.ts";
+import { jaasCredentials } from "./login.ts";
 import { RULES_KEY, type ShortNamer, shortNamer } from "./name_rules.ts";
+
+/** Further clients are disconnected, and retry. */
+const WAITING_MAX = 512;
 
 /** An environment whose keytab has the broker's principal. */
 interface Service extends KerberosEnvironment {
@@ -26,6 +31,8 @@ export class Acceptor {
   readonly #key: string;
   readonly #credentials: KerberosCredentials;
   readonly #shortName: ShortNamer;
+  /** Unauthenticated clients must not occupy the runtime's threads, which also run fsync. */
+  readonly #queue = new Serial();
   #service: Service | null = null;
 
   /**
@@ -54,7 +61,18 @@ export class Acceptor {
   }
 
   begin(): SaslServer {
-    return new GssapiServer((token) => this.#accept(token));
+    const server: GssapiServer = new GssapiServer((token) => {
+      if (this.#queue.waitingCount >= WAITING_MAX) {
+        throw new Error(
+          `${WAITING_MAX} Kerberos tickets already wait for verification`,
+        );
+      }
+      return this.#queue.run(() => {
+        server.checkOpen();
+        return this.#accept(token);
+      });
+    });
+    return server;
   }
 
   /** @throws {ConfigError} If the library, krb5.conf or the broker's key is missing. */

@@ -49,7 +49,7 @@ export function ticketError(
       );
     default:
       return new SaslError(
-        `cannot get a ticket for ${principal}: ${error.message}; KRB5_TRACE=/dev/stderr shows the details`,
+        `cannot get a ticket for ${principal}: ${error.message}; see the KDC's log, or set KRB5_TRACE=/dev/stderr`,
       );
   }
 }

@@ -8,10 +8,19 @@ import {
   type KeytabEntry,
 } from "../../host/kerberos.ts";
 import { SaslError } from "../sasl/mechanism.ts";
-import type { KerberosCredentials } from "./login.ts";
 
 const CONFIG_PROPERTY = "java.security.krb5.conf";
 const LISTED_PRINCIPALS_MAX = 5;
+
+/** Where a principal's tickets come from. With both sources, a valid ticket in the cache wins. */
+export interface KerberosCredentials {
+  /** `null`: the principal of the cache, or the first one of the keytab. */
+  readonly principal: string | null;
+  /** `null` for none, and `""` for the system's default. */
+  readonly keytab: string | null;
+  /** `null` for none, and `""` for the system's default. */
+  readonly ticketCache: string | null;
+}
 
 /** The library, and credentials whose names are complete. */
 export interface KerberosEnvironment extends KerberosCredentials {

@@ -115,13 +115,16 @@ export class GssapiServer implements SaslServer {
     this.#accepted = null;
   }
 
+  /** @throws {Error} If the exchange has ended, which is not a failed authentication. */
+  checkOpen(): void {
+    if (this.#isClosed) throw new Error("the client has ended the exchange");
+  }
+
   async #onTicket(token: Uint8Array): Promise<SaslReply> {
     const { context } = this.#accepted = await this.accept(
       new Uint8Array(token),
     );
-    if (this.#isClosed) {
-      throw new SaslError("the client has ended the exchange");
-    }
+    this.checkOpen();
     if (context.token.length === 0) return this.#offer();
     this.#expected = "empty";
     return { token: context.token, login: null };
@@ -161,8 +164,12 @@ function checkLayers(message: Uint8Array): void {
   );
 }
 
+/** The peer does not get the library's message, which may name files. */
 function asSaslError(error: unknown): unknown {
   return error instanceof KerberosError
-    ? new SaslError(`invalid GSSAPI token: ${error.message}`)
+    ? new SaslError(
+      `invalid GSSAPI token: ${error.message}`,
+      "invalid GSSAPI token",
+    )
     : error;
 }

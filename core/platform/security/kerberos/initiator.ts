@@ -1,24 +1,22 @@
 // Gets service tickets for brokers, and starts the client's side of GSSAPI exchanges.
 
-import {
-  type ClientHost,
-  type Clock,
-  HostError,
-  machineClock,
-} from "../../host/host.ts";
+import { type ClientHost, type Clock, HostError } from "../../host/host.ts";
 import { KerberosError, type ServiceName } from "../../host/kerberos.ts";
 import { type SaslClient, SaslError } from "../sasl/mechanism.ts";
 import { realmOf, ticketError } from "./client_errors.ts";
-import { type KerberosEnvironment, openEnvironment } from "./environment.ts";
+import {
+  type KerberosCredentials,
+  type KerberosEnvironment,
+  openEnvironment,
+} from "./environment.ts";
 import { GssapiClient } from "./gssapi.ts";
 import { KdcQueue } from "./kdc_queue.ts";
-import type { KerberosCredentials } from "./login.ts";
 import { type HeldTgt, TgtSource } from "./tgt_source.ts";
 
 /** A node retries after any rejection. It replaces a ticket that never worked at this interval. */
 const REJECTED_TICKET_MS = 10_000;
 
-/** By event loop and credentials. */
+/** By the clock, which the hosts of one process share, and by credentials. */
 const initiators = new WeakMap<Clock, Map<string, Initiator>>();
 
 /** All clients with the same credentials share their tickets. */
@@ -26,14 +24,14 @@ export async function initiatorOf(
   host: ClientHost,
   credentials: KerberosCredentials,
 ): Promise<Initiator> {
-  const clock = machineClock(host.clock);
+  const { clock } = host;
   const known = initiators.get(clock) ?? new Map<string, Initiator>();
   initiators.set(clock, known);
   const key = JSON.stringify(credentials);
   if (!known.has(key)) {
     const environment = await openEnvironment(host, credentials);
     if (!known.has(key)) {
-      known.set(key, new Initiator({ ...host, clock }, environment));
+      known.set(key, new Initiator(host, environment));
     }
   }
   return known.get(key)!;

@@ -3,21 +3,23 @@
 //
 // Source: the JDK's documentation of Krb5LoginModule.
 
+import { decodeUtf8Lossy } from "../../base/bytes.ts";
 import { ConfigError } from "../../config/config_error.ts";
+import { jaasPath } from "../../config/system_properties.ts";
+import type { ClientHost } from "../../host/host.ts";
+import { parseJaasFile } from "../sasl/jaas.ts";
+import { KERBEROS_MODULE } from "../sasl/jaas_logins.ts";
 import type { OwnLogin } from "../sasl/own_login.ts";
-
-/** Where a principal's tickets come from. With both sources, a valid ticket in the cache wins. */
-export interface KerberosCredentials {
-  /** `null`: the principal of the cache, or the first one of the keytab. */
-  readonly principal: string | null;
-  /** `null` for none, and `""` for the system's default. */
-  readonly keytab: string | null;
-  /** `null` for none, and `""` for the system's default. */
-  readonly ticketCache: string | null;
-}
+import type { KerberosCredentials } from "./environment.ts";
 
 const SERVICE_KEY = "sasl.kerberos.service.name";
 const DEFAULT_SERVICE = "kafka";
+const CLIENT_SECTION = "KafkaClient";
+const UNKNOWN_USER = "the ticket's owner";
+
+interface ServiceConfig {
+  readonly [SERVICE_KEY]: string | null;
+}
 
 /** @throws {ConfigError} If the options ask for a password prompt. */
 export function jaasCredentials(
@@ -45,7 +47,7 @@ export function jaasCredentials(
  * @throws {ConfigError} If the setting and the JAAS option differ.
  */
 export function serviceNameOf(
-  config: { readonly [SERVICE_KEY]: string | null },
+  config: ServiceConfig,
   options?: ReadonlyMap<string, string>,
 ): string {
   const setting = config[SERVICE_KEY];
@@ -68,7 +70,7 @@ export function kerberosLogin(
 ): OwnLogin {
   return {
     mechanism: "GSSAPI",
-    user: credentials.principal ?? "the ticket's owner",
+    user: credentials.principal ?? UNKNOWN_USER,
     begin: async (host, address = "") => {
       const { initiatorOf } = await import("./initiator.ts");
       const initiator = await initiatorOf(host, credentials);
@@ -78,4 +80,37 @@ export function kerberosLogin(
       );
     },
   };
+}
+
+/** For a client whose settings have no credentials: those of Java's JAAS file, or else the ticket from kinit. */
+export function defaultKerberosLogin(config: ServiceConfig): OwnLogin {
+  let login: OwnLogin | undefined;
+  return {
+    mechanism: "GSSAPI",
+    user: UNKNOWN_USER,
+    begin: async (host, address) => {
+      if (login === undefined) {
+        const options = clientSection(host) ??
+          new Map([["useTicketCache", "true"]]);
+        login = kerberosLogin(
+          jaasCredentials(options, CLIENT_SECTION),
+          serviceNameOf(config, options),
+        );
+      }
+      return await login.begin(host, address);
+    },
+  };
+}
+
+function clientSection(
+  host: ClientHost,
+): ReadonlyMap<string, string> | undefined {
+  const path = jaasPath({ process: { env: (name) => host.env?.(name) } }, [
+    "KAFKA_OPTS",
+  ]);
+  if (path === undefined) return undefined;
+  return parseJaasFile(decodeUtf8Lossy(host.readFile(path)), path).get(
+    CLIENT_SECTION,
+  )
+    ?.find(({ module }) => module === KERBEROS_MODULE)?.options;
 }

@@ -1,13 +1,10 @@
 // `Kerberos`, implemented with MIT's library.
 
-import { Serial } from "../../../base/serial.ts";
 import type { Kerberos } from "../../kerberos.ts";
+import { guardExit } from "./exit_guard.ts";
 import { GssContext } from "./gss_context.ts";
 import { Krb5Context } from "./krb5_context.ts";
 import { library } from "./library.ts";
-
-/** Unauthenticated clients must not occupy the runtime's threads, which also run fsync. */
-const accepts = new Serial();
 
 const kerberos: Kerberos = {
   defaultRealm: () => read((context) => context.defaultRealm()),
@@ -19,8 +16,7 @@ const kerberos: Kerberos = {
   requestTgt: (...args) => request((context) => context.requestTgt(...args)),
   renewTgt: (...args) => request((context) => context.renewTgt(...args)),
   initiate: (...args) => establish((context) => context.initiate(...args)),
-  accept: (...args) =>
-    accepts.run(() => establish((context) => context.accept(...args))),
+  accept: (...args) => establish((context) => context.accept(...args)),
   afterInBackground(delayMs: number, run: () => void): () => void {
     const timer = setTimeout(run, delayMs);
     Deno.unrefTimer(timer);
@@ -50,7 +46,7 @@ async function request<T>(
   use: (context: Krb5Context) => Promise<T>,
 ): Promise<T> {
   const context = new Krb5Context();
-  return await use(context).finally(() => context.close());
+  return await guardExit(use(context)).finally(() => context.close());
 }
 
 /** After a success, the caller closes the context. */
@@ -59,7 +55,7 @@ async function establish<T>(
 ): Promise<T> {
   const context = new GssContext();
   try {
-    return await use(context);
+    return await guardExit(use(context));
   } catch (error) {
     context.close();
     throw error;
