@@ -3,6 +3,7 @@ package org.apache.kafka.security.minikdc;
 import java.io.*;
 import java.nio.file.*;
 import java.util.*;
+import net.bytebuddy.agent.ByteBuddyAgent;
 
 /** Replaces the tests' Kerberos server, which needs Apache Directory Server, with MIT's KDC on loopback. */
 public class MiniKdc {
@@ -35,6 +36,9 @@ public class MiniKdc {
 
   public MiniKdc(Properties config, File parent) throws IOException {
     folder = Files.createTempDirectory(parent.toPath(), "kdc");
+    // The Java client reads Kerberos error codes from this package. Without access, it retries fatal errors.
+    ByteBuddyAgent.install().redefineModule(org.ietf.jgss.Oid.class.getModule(), Set.of(),
+        Map.of("sun.security.krb5", Set.of(getClass().getModule())), Map.of(), Set.of(), Map.of());
   }
 
   public static Properties createConfig() {

@@ -70,7 +70,11 @@ final class Node {
     boolean hasAcls = !settings.getProperty("authorizer.class.name", "").isEmpty();
     if (hasAcls) append("super.users", ";", "User:" + OWN_USER);
     adapterListener = listeners().get(0);
-    if (broker && (hasAcls || !listeners().stream().map(protocols()::get).allMatch("PLAINTEXT"::equals))) {
+    boolean isSecured = broker && (hasAcls || !listeners().stream().map(protocols()::get).allMatch("PLAINTEXT"::equals));
+    // The tests with such a listener count the listeners.
+    if (isSecured && !hasAcls && listeners().contains("INTERNAL") && "PLAINTEXT".equals(protocols().get("INTERNAL"))) {
+      adapterListener = "INTERNAL";
+    } else if (isSecured) {
       adapterListener = OWN_LISTENER;
       append("listeners", ",", OWN_LISTENER);
       requireLogin(OWN_LISTENER, OWN_USER);
