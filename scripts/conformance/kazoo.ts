@@ -229,7 +229,7 @@ async function runServers(
 
 /** The feature that kq lacks for a test; `null` for none. */
 function lackOf(test: string): string | null {
-  return test.includes("GSSAPI") ? "kq has no Kerberos" : null;
+  return test.includes("GSSAPI") ? "the ensemble has no Kerberos" : null;
 }
 
 async function main(): Promise<void> {

@@ -123,7 +123,8 @@ Deno.test("pages for users do not cite scripts/", () => {
 Deno.test("links lead to existing files and headings", () => {
   const broken: string[] = [];
   for (const [path, text] of pages) {
-    for (const [, link] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
+    const prose = text.replace(/^ *```.*?^ *```/gms, "");
+    for (const [, link] of prose.matchAll(/\]\(([^)\s]+)\)/g)) {
       if (/^https?:/.test(link)) continue;
       const [file, anchor] = link.split("#");
       const target = file === "" ? path : resolve(path, file);

@@ -77,13 +77,15 @@ function withApt<T>(use: () => Promise<T>): Promise<T> {
 /**
  * The path of a tool from a Debian package, which is installed if running as root.
  *
+ * @param name A command, or the absolute path of a file.
  * @throws {UnavailableError}
  */
 export async function debianTool(
   name: string,
   packageName = name,
 ): Promise<string> {
-  const find = () => run("sh", ["-c", `command -v ${name}`]).catch(() => null);
+  const probe = name.startsWith("/") ? "ls" : "command -v";
+  const find = () => run("sh", ["-c", `${probe} ${name}`]).catch(() => null);
   const found = await find();
   if (found !== null) return found;
   const install = [
