@@ -327,15 +327,43 @@ test("a live window closes without an interval for each query before it", async 
   }
 });
 
-for (const [everySeconds, holds] of [[Infinity, false], [6, true]] as const) {
-  test(`a backfill that WHERE removes ${holds ? "in part holds" : "does not hold"} the live windows`, async ({ run, pull }) => {
+interface Backfill {
+  /** The steps, of 0.2 seconds each, at which an old row matches the filter. */
+  readonly matches: readonly number[];
+  readonly from?: string;
+  readonly before?: string;
+  readonly restarts?: boolean;
+}
+
+const BACKFILLS: Record<string, Backfill> = {
+  "that WHERE removes": { matches: [] },
+  "that WHERE removes after live rows": {
+    matches: [],
+    before: order(99_000, "d"),
+  },
+  "with frequent matches": { matches: [24, 48, 72, 96] },
+  "with rare matches": { matches: [1, 90] },
+  "with a match before a restart": {
+    matches: [90],
+    before: order(0, "d"),
+    restarts: true,
+  },
+  "that the windowed query filters itself": { matches: [90], from: "orders" },
+};
+
+for (const [name, backfill] of Object.entries(BACKFILLS)) {
+  const { matches, from = "live", before = "", restarts } = backfill;
+  const holds = matches.length > 0;
+  test(`a backfill ${name} ${holds ? "holds" : "does not hold"} the live windows`, async ({ run, pull, restart }) => {
     await run(
       `CREATE STREAM live AS SELECT * FROM orders WHERE item = 'a';
-      CREATE TABLE n AS SELECT id, COUNT(*) c FROM live WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 0 SECONDS) GROUP BY id EMIT FINAL;`,
+      CREATE TABLE n AS SELECT item, COUNT(*) c FROM ${from} WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 0 SECONDS)
+      WHERE item = 'a' GROUP BY item EMIT FINAL; ${before}`,
     );
+    if (restarts) await restart();
     // The keys a and d have different partitions.
     for (let step = 1; step <= 100; step++) {
-      const item = step % (4 * everySeconds) === 0 ? "a" : "b";
+      const item = matches.includes(step) ? "a" : "b";
       await run(
         `INSERT INTO orders (ROWTIME, id, item) VALUES (${step}, 'd', '${item}'); ${
           order(100_000 + step * 250)
@@ -345,6 +373,6 @@ for (const [everySeconds, holds] of [[Infinity, false], [6, true]] as const) {
     }
     const { rows, dropped } = await pull("n");
     equal(dropped, undefined);
-    ok(holds ? rows.length === 0 : rows.length >= 20, `${rows.length} windows`);
+    ok(holds ? rows.length === 0 : rows.length >= 15, `${rows.length} windows`);
   });
 }

@@ -226,7 +226,9 @@ export class LocalTask {
     else emitted.delete(MetadataKey.watermark);
     emitted.delete(MetadataKey.filtered);
     emitted.delete(MetadataKey.filteredAt);
-    const filteredMs = this.#filterTime?.atCommit(this.#nowMs()) ?? 0;
+    if (this.#filterTime?.hasOutput) emitted.set(MetadataKey.hasOutput, 1);
+    const filteredMs =
+      this.#filterTime?.atCommit(this.#nowMs(), engine.streamTimeMs) ?? 0;
     return (isTracked ? this.inputs! : engine.positions()).flatMap(
       ({ topic }) => {
         const offset = this.nextOffset({ topic, partition }, consumer);
@@ -263,6 +265,9 @@ export class LocalTask {
         ),
       ),
     );
+    if (this.engine.emitted().has(MetadataKey.hasOutput)) {
+      this.#filterTime?.noteOutput();
+    }
     if (!this.role.hasWatermark) this.engine.restoreWatermark(Infinity);
     this.engine.start();
     this.isRunning = true;

@@ -20,6 +20,8 @@ export const MetadataKey = {
   filtered: "kq:filtered",
   /** The offset at which that time was measured: kq 0.12 would commit it again with later offsets. */
   filteredAt: "kq:filtered-at",
+  /** Present if a task of a pipeline has ever written a record. */
+  hasOutput: "kq:output",
   /** The prefix for each operator that has seen a timestamp beyond the watermark. */
   waiting: "kq:waiting:",
 } as const;

@@ -99,6 +99,7 @@ export function withoutUnused(
 /**
  * A barrier without the sources whose tasks have read, and filtered out, all records that arrived
  * between two snapshots. `null` if there are none. A task with older lag may still write, so it counts.
+ * So do the application's own tasks: their records are input of the windowed query itself.
  */
 export function barrierPastFilters(
   upstream: Upstream,
@@ -108,7 +109,8 @@ export function barrierPastFilters(
 ): Barrier | null {
   const sources = upstream.sources.filter((place) => {
     const { filteredMs, offset } = now.of(place);
-    return filteredMs <= until.atMs - since.atMs ||
+    return place.group === upstream.inputs[0]?.group ||
+      filteredMs <= until.atMs - since.atMs ||
       offset < until.of(place).endOffset;
   });
   return sources.length === upstream.sources.length

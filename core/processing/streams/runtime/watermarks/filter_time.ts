@@ -5,19 +5,25 @@
 export const FILTERED_MS = 10_000;
 
 export class FilterTime {
+  /** Whether the task has ever written a record. */
+  hasOutput = false;
   #sinceMs: number | null = null;
   #committedMs = -Infinity;
+  #streamTimeMs = -1;
 
   noteOutput(): void {
+    this.hasOutput = true;
     this.#sinceMs = null;
   }
 
   /** @returns The time so far. A pause in the input starts it again. */
-  atCommit(nowMs: number): number {
-    if (this.#sinceMs === null || nowMs - this.#committedMs > FILTERED_MS / 2) {
-      this.#sinceMs = nowMs;
-    }
+  atCommit(nowMs: number, streamTimeMs: number): number {
+    const hasPaused = nowMs - this.#committedMs > FILTERED_MS / 2;
+    // The input continues from a record that matched, so more can match, however rarely.
+    const continues = this.hasOutput && streamTimeMs > this.#streamTimeMs;
+    if (this.#sinceMs === null || hasPaused || continues) this.#sinceMs = nowMs;
     this.#committedMs = nowMs;
+    this.#streamTimeMs = streamTimeMs;
     return Math.floor(nowMs - this.#sinceMs);
   }
 }
