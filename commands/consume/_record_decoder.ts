@@ -28,7 +28,6 @@ import {
 type Side = "key" | "value";
 
 interface Codec {
-  readonly "schema-type"?: ReturnType<typeof kindOfFile>;
   readonly schema: Schema;
   readonly decode: (payload: Uint8Array) => string;
 }
@@ -39,6 +38,7 @@ type Decoders = Map<number, { codec: Codec | string; untilMs: number }>;
 interface DecodeFlags extends RegistryFlags {
   readonly decode?: string;
   readonly schema?: string;
+  readonly "schema-type"?: ReturnType<typeof kindOfFile>;
 }
 
 const OPTIONS = { style: "plain", isFramed: true } as const;

@@ -107,7 +107,7 @@ function textSources(format: string, options: SourceOptions): OpenSource {
     const text = lineEnds === null ? read : textStream(read, lineEnds);
     return recordReader(format, new ByteScanner(text, limit), {
       skipsBlankLines: options.separator !== undefined,
-      hint: options.separator === undefined
+      firstLineHint: options.separator === undefined
         ? ""
         : "; -k names the separator between key and value, and --key sets one key for all records",
     });

@@ -313,7 +313,8 @@ export class GroupConsumer extends Consumer {
       if (failure !== null) throw failure;
       this.#autoCommits.throwIfPermanent();
       this.#denied?.check(
-        this.#settings.protocol === "classic" && this.generationId >= 0 &&
+        () =>
+          this.#subscription!.lacksTopics &&
           this.cluster.settings.allowAutoTopicCreation,
       );
       await this.#rebalance();

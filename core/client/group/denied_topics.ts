@@ -41,18 +41,17 @@ export class DeniedTopics {
    * @param mayCreate Whether the group tries to create missing topics, which can be denied too.
    * @throws {KafkaError} What the last lookup found; once.
    */
-  check(mayCreate: boolean): void {
+  check(mayCreate: () => boolean): void {
     const { cluster, onProblem } = this.#parts;
     const failure = this.#failure;
     this.#failure = null;
     if (failure !== null) throw failure;
     if (cluster.host.clock.monotonicMs() < this.#dueMs) return;
-    const isFirst = this.#dueMs === -Infinity;
     this.#dueMs = cluster.deadline(
       Math.max(cluster.settings.metadataMaxAgeMs, RECHECK_MS),
     );
     // The join and the fetches report an unreachable cluster.
-    this.#lookUp(mayCreate && !isFirst).catch(() => false).then((areUsable) => {
+    this.#lookUp(mayCreate()).catch(() => false).then((areUsable) => {
       if (areUsable) return;
       this.#dueMs = cluster.deadline(RECHECK_MS);
       onProblem();

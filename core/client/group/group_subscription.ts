@@ -65,6 +65,11 @@ export class GroupSubscription {
     return isRisky ? null : wanted.source;
   }
 
+  /** Whether this member computed the assignment without some topic, which it now keeps requesting. */
+  get lacksTopics(): boolean {
+    return [...this.#counts?.values() ?? []].includes(0);
+  }
+
   /** Waits until the topics that match a pattern are known. */
   async known(): Promise<void> {
     if (!this.#isKnown) await this.#lookOnce();
@@ -158,8 +163,7 @@ export class GroupSubscription {
   }
 
   #lookLater(): void {
-    const isMissing = this.#topics.length === 0 ||
-      [...this.#counts?.values() ?? []].includes(0);
+    const isMissing = this.#topics.length === 0 || this.lacksTopics;
     const { metadataMaxAgeMs } = this.#parts.cluster.settings;
     this.#lookAtMs = this.#nowMs() +
       (isMissing

@@ -34,10 +34,7 @@ export class Clients {
 
   constructor(parts: ClientsParts, assignor: GroupAssignor) {
     const { host, settings, instance, memberName } = parts;
-    const consumer = new Map(settings.consumer).set(
-      "throw.on.denied.topic",
-      "true",
-    );
+    const consumer = new Map(settings.consumer);
     if (memberName !== null) consumer.set("group.instance.id", memberName);
     const producer = new Map(settings.producer);
     if (settings.isExactlyOnce) {

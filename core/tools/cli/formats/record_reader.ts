@@ -29,7 +29,7 @@ const HEADER_COUNT_MAX = 100_000;
 export function recordReader(
   format: string,
   scanner: ByteScanner,
-  { skipsBlankLines = false, hint = "" } = {},
+  { skipsBlankLines = false, firstLineHint = "" } = {},
 ): RecordInputs {
   const parts = parseRecordFormat(format);
   checkReadable(parts);
@@ -37,9 +37,14 @@ export function recordReader(
     return new LineReader(
       scanner,
       (line, place) =>
-        skipsBlankLines && line.start === line.end
-          ? null
-          : recordOf(parseLine(parts, line, place, hint)),
+        skipsBlankLines && line.start === line.end ? null : recordOf(
+          parseLine(
+            parts,
+            line,
+            place,
+            place.number === 1 ? firstLineHint : "",
+          ),
+        ),
     );
   }
   const place = new InputPlace("record");
