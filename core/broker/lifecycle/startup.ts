@@ -33,6 +33,7 @@ import { AclStore } from "../../platform/security/acl/acl_store.ts";
 import { FeatureSet } from "./feature_set.ts";
 import { builtInFeatures } from "../features/mod.ts";
 import { disconnectDeletedUsers } from "./deleted_users.ts";
+import { brokersOnSameHost } from "./same_host.ts";
 
 /** Resolves when the broker serves. After a rejection, call `undoStartup`. */
 export async function startUp(
@@ -190,11 +191,22 @@ function tlsThreading(instance: BrokerInstance, name: string): TlsThreading {
   const key = "num.network.threads";
   const { configuration } = instance;
   return {
-    countMax: () =>
-      Number(
-        configuration.texts.get(listenerPrefix(name) + key) ??
-          configuration.config[key],
-      ),
+    countMax: () => {
+      const own = configuration.texts.get(listenerPrefix(name) + key);
+      if (own !== undefined) return Number(own);
+      const { config } = configuration;
+      const broker = instance.serving?.broker;
+      const brokerCount = Math.max(
+        config["brokers.per.machine"],
+        broker
+          ? brokersOnSameHost(broker.cluster.image.brokers, broker.brokerId)
+          : 1,
+      );
+      // Each broker's main thread needs a core. Without another one, a hand-over only adds work.
+      const hasFreeCore =
+        (instance.options.host.threads?.coreCount ?? 0) > brokerCount;
+      return hasFreeCore || configuration.isSet(key) ? config[key] : 0;
+    },
     onFailure: (line) =>
       instance.loggerOf("network")(`Listener ${name}: ${line}`, ERROR),
   };

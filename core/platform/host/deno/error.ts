@@ -62,6 +62,12 @@ export function hostError(action: string, cause: unknown): HostError {
   );
 }
 
+/** An error with Node's `code` and `errno`, which is negative. */
+export function errnoError(errno: number): Error {
+  const code = process.getBuiltinModule("node:util").getSystemErrorName(errno);
+  return Object.assign(new Error(code), { code, errno });
+}
+
 /** The kind of a Deno error; `other` if none matches. */
 export function errorKind(error: Error): HostErrorKind {
   const { code } = error as { code?: unknown };

@@ -1,10 +1,9 @@
 // TCP of this machine, through Deno's own sockets (node:net would add tens of
 // milliseconds to the start).
 
-import { BULK_READ_BYTES } from "../linux/batch_scheduling.ts";
+import { usesFastPath } from "../linux/fast_paths.ts";
 import { hostError } from "./error.ts";
 import { denoNames } from "./names.ts";
-import { type SocketRead, socketRead } from "./socket_read.ts";
 import { type ServerSockets, serverSockets } from "./server_sockets.ts";
 import { OffloadedWrites } from "../linux/offloaded_write.ts";
 import { PolledSocket } from "../linux/poller.ts";
@@ -47,8 +46,8 @@ const ACCEPT_PAUSE_MS = 100;
 /** Connections that the kernel keeps until they are accepted, as far as it allows. */
 const BACKLOG = 4096;
 
-/** After a large read more data is likely; after this many reads, yield to other work. */
-const READS_AT_ONCE = 4;
+/** Polling saves little on a read of this size, so such reads do not start it. */
+const BULK_READ_BYTES = 8192;
 
 /** How long a closed connection waits for buffer space for the rest of an offloaded write. */
 const LINGER_MS = 2000;
@@ -61,18 +60,16 @@ export class DenoConnection implements Connection, PolledReads {
   readonly writePieces?: Connection["writePieces"];
   readonly polled?: PolledReads;
   readonly #socket: Deno.TcpConn;
-  readonly #read: SocketRead;
   readonly #polled: PolledSocket | null = null;
   readonly #descriptor: number | null;
   readonly #accepted: ServerSockets | null;
   readonly #offloaded: OffloadedWrites | null = null;
-  #readsAtOnce = 0;
+  readonly #sendsAtOnce = usesFastPath("directSend");
   #isOpen = true;
 
   constructor(socket: Deno.TcpConn, accepted: ServerSockets | null = null) {
     this.#accepted = accepted;
     this.#socket = socket;
-    this.#read = socketRead(socket);
     this.peer = formatAddress(socket.remoteAddr);
     this.local = formatAddress(socket.localAddr);
     accepted?.retain();
@@ -88,12 +85,14 @@ export class DenoConnection implements Connection, PolledReads {
       },
       write: (bytes: Uint8Array) => this.write(bytes),
     };
-    this.writePieces = (pieces, isOneOfMany) =>
-      this.#offloaded?.pending()?.then(() => sendPieces(sending, pieces)) ??
-        sendPieces(sending, pieces, isOneOfMany ? this.#offloaded : null);
+    if (usesFastPath("sendFile")) {
+      this.writePieces = (pieces, isOneOfMany) =>
+        this.#offloaded?.pending()?.then(() => sendPieces(sending, pieces)) ??
+          sendPieces(sending, pieces, isOneOfMany ? this.#offloaded : null);
+    }
     if (accepted === null) return;
     this.#polled = new PolledSocket(descriptor);
-    this.polled = this;
+    if (usesFastPath("poller")) this.polled = this;
     if (accepted.sender === null) return;
     this.#offloaded = new OffloadedWrites(accepted.sender, {
       descriptor,
@@ -106,16 +105,11 @@ export class DenoConnection implements Connection, PolledReads {
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
     this.#stopPolling();
-    if (this.#readsAtOnce-- > 0 && this.#descriptor !== null) {
-      const count = receiveAtOnce(this.#descriptor, target);
-      this.#accepted?.bulk.received(count);
-      if (count > 0) return Promise.resolve(count);
-    }
-    return this.#read(target).then(this.#onRead, this.#onReadError);
+    return this.#socket.read(target).then(this.#onRead, this.#onReadError);
   }
 
   whenReadable(run: () => void): boolean {
-    return this.#isOpen && this.#readsAtOnce <= 0 &&
+    return this.#isOpen &&
       this.#accepted!.poller.watch(this.#polled!, run);
   }
 
@@ -124,7 +118,6 @@ export class DenoConnection implements Connection, PolledReads {
     const polled = this.#polled!;
     const count = receiveAtOnce(polled.descriptor, target);
     polled.mayHaveInput = count === target.length || polled.isExceptional;
-    this.#received(count);
     return count;
   }
 
@@ -132,14 +125,8 @@ export class DenoConnection implements Connection, PolledReads {
     if (this.#polled !== null) this.#accepted!.poller.remove(this.#polled);
   }
 
-  #received(count: number): void {
-    this.#readsAtOnce = count < BULK_READ_BYTES ? 0 : READS_AT_ONCE;
-    this.#accepted?.bulk.received(count);
-  }
-
   readonly #onRead = (count: number | null) => {
     if (!count) return null;
-    this.#received(count);
     if (this.#polled !== null && count < BULK_READ_BYTES) {
       this.#accepted!.countRuntimeRead();
     }
@@ -158,7 +145,7 @@ export class DenoConnection implements Connection, PolledReads {
     }
     if (earlier !== null) return earlier.then(() => this.write(source));
     if (isOneOfMany && this.#offloaded?.tryWrite(source)) return WRITTEN;
-    const count = this.#descriptor === null
+    const count = this.#descriptor === null || !this.#sendsAtOnce
       ? 0
       : sendAtOnce(this.#descriptor, source);
     return count === source.length ? WRITTEN : this.#writeRest(source, count);

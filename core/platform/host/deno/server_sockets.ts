@@ -1,6 +1,6 @@
 // What the plaintext listeners of this thread and their connections share.
 
-import { BulkWatch } from "../linux/batch_scheduling.ts";
+import { usesFastPath } from "../linux/fast_paths.ts";
 import { idleCoreMs } from "../linux/cores.ts";
 import { Poller } from "../linux/poller.ts";
 import { SocketSender } from "../linux/socket_sender.ts";
@@ -19,7 +19,6 @@ const SPARE_SHARE_MIN = 0.25;
 const POLLED_SOCKETS_MIN = 256;
 
 export class ServerSockets {
-  readonly bulk: BulkWatch = new BulkWatch();
   /** `null` without threads or a second core. */
   readonly sender: SocketSender | null;
   readonly poller: Poller;
@@ -54,7 +53,9 @@ let shared: ServerSockets | undefined;
 
 export function serverSockets(): ServerSockets {
   return shared ??= new ServerSockets(
-    usesWorkers() && coreCount() > 1 ? newSender() : null,
+    usesFastPath("sendThread") && usesWorkers() && coreCount() > 1
+      ? newSender()
+      : null,
   );
 }
 

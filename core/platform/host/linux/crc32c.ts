@@ -17,7 +17,7 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Crc32cOfMany } from "../../base/crc32c.ts";
-import { usesFastPaths } from "./fast_paths.ts";
+import { usesFastPath } from "./fast_paths.ts";
 
 // scripts/generate/crc32c_code.ts assembles these bytes from the comments beside them.
 // deno-fmt-ignore
@@ -98,7 +98,9 @@ const OWN_MEMORY = 0x22;
  *   this way.
  */
 export function processorCrc32c(): Crc32cOfMany | null {
-  if (!usesFastPaths() || Deno.build.arch !== "x86_64") return null;
+  if (!usesFastPath("crcInstruction") || Deno.build.arch !== "x86_64") {
+    return null;
+  }
   try {
     const flags = Deno.readTextFileSync("/proc/cpuinfo");
     const hasBoth = /^flags\b(?=.*\bsse4_2\b).*\bpclmulqdq\b/m.test(flags);

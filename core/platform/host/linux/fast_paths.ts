@@ -1,9 +1,40 @@
-// The switch for everything that kq does through the C library for speed.
+// The table of the paths that exist only for speed, and their switches.
+//
+// On its row of the benchmark `saturation`, each path must gain a tenth in throughput, in CPU
+// time, or in the main thread's CPU time, which limits a broker that has free cores.
+// `scripts/bench fast-paths` measures that with `KQ_FAST_PATHS_OFF=NAME,…`, an internal
+// variable. The results are in docs/internals/testing.md.
 
-/**
- * Whether to use sendfile, direct socket calls, SCHED_BATCH, Reno on loopback, TLS and send
- * threads, libzstd and the CRC instruction. `KQ_FAST_PATHS=off` selects the code that macOS runs.
- */
+export const FAST_PATHS = {
+  /** Many responses leave through another core: `socket_sender.ts`. */
+  sendThread: { row: "100 B, 100 connections" },
+  /** `send` without the event loop. */
+  directSend: { row: "100 B, 1 connection" },
+  /** An epoll set for many busy sockets: `poller.ts`. */
+  poller: { row: "100 B, 1,000 connections" },
+  /** Records go from the page cache to the socket: `send_file.ts`. */
+  sendFile: { row: "fetch 1 MiB, 50 consumers" },
+  /** No pacing on loopback, where the system's default is BBR: `socket.ts`. */
+  loopbackReno: { row: "fetch 1 MiB, 1 consumer" },
+  /** `pread` and `pwrite`: `positional_io.ts`. */
+  positionalIo: { row: "100 B, 100 of 1,000 partitions per request" },
+  /** The CPU's CRC-32C instruction: `crc32c.ts`. */
+  crcInstruction: { row: "128 kB batches, uncompressed" },
+  /** The system's libzstd: `zstd.ts`. */
+  systemZstd: { row: "128 kB batches, zstd" },
+  /** TLS without Node's streams: `deno/tls_stream.ts`. */
+  tlsStream: { row: "TLS, 128 kB batches" },
+  /** TLS on other cores: `tls/threads/`. */
+  tlsThreads: { row: "TLS, 128 kB batches" },
+} as const satisfies Record<string, { row: string }>;
+
+/** Reads the environment, so a hot path must keep the result. */
+export function usesFastPath(name: keyof typeof FAST_PATHS): boolean {
+  return usesFastPaths() &&
+    !Deno.env.get("KQ_FAST_PATHS_OFF")?.split(",").includes(name);
+}
+
+/** Whether to use any of them, and the C library at all. `KQ_FAST_PATHS=off` selects the code that macOS runs. */
 export function usesFastPaths(): boolean {
   return Deno.build.os === "linux" &&
     !/^(off|false|no|0)$/i.test(Deno.env.get("KQ_FAST_PATHS") ?? "");
@@ -12,8 +43,8 @@ export function usesFastPaths(): boolean {
 let allowsTuning: boolean | undefined;
 
 /**
- * Whether to make the optional calls that hardened services deny: sched_setscheduler,
- * setpriority and cachestat. systemd's filters kill the process by default, and a process
+ * Whether to make the optional calls that hardened services deny: setpriority
+ * and cachestat. systemd's filters kill the process by default, and a process
  * cannot read its own filter. `KQ_FAST_PATHS=all` states that a denied call only fails.
  */
 export function usesTuningCalls(): boolean {

@@ -1,5 +1,6 @@
 // The Linux system calls that Deno does not offer, through the C library.
 
+import { errnoError } from "../deno/error.ts";
 import { usesFastPaths } from "./fast_paths.ts";
 
 const CALLS = {
@@ -44,8 +45,6 @@ const CALLS = {
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   mallopt: { parameters: ["i32", "i32"], result: "i32" },
   nice: { parameters: ["i32"], result: "i32" },
-  sched_getscheduler: { parameters: ["i32"], result: "i32" },
-  sched_setscheduler: { parameters: ["i32", "i32", "buffer"], result: "i32" },
   sendfileOffLoop: {
     name: "sendfile",
     parameters: ["i32", "i32", "buffer", "usize"],
@@ -126,7 +125,5 @@ export function lastErrno(system: Linux): number {
 
 /** The error of this thread's last failed call, with Node's `code` and `errno`. */
 export function lastError(): Error {
-  const errno = -lastErrno(linux()!);
-  const code = process.getBuiltinModule("node:util").getSystemErrorName(errno);
-  return Object.assign(new Error(code), { code, errno });
+  return errnoError(-lastErrno(linux()!));
 }

@@ -7,6 +7,7 @@
 //
 // Source: pread(2), open(2).
 
+import { usesFastPath } from "./fast_paths.ts";
 import { linux, openDescriptor } from "./libc.ts";
 import { openFilesLimit } from "./posix.ts";
 
@@ -18,7 +19,7 @@ export function secondDescriptorsMax(limit: number): number {
 /** @returns -1 if descriptors are scarce, or if the path no longer names this regular file. */
 export function openSecondDescriptor(path: string, file: Deno.FsFile): number {
   const system = linux();
-  if (system === null) return -1;
+  if (system === null || !usesFastPath("positionalIo")) return -1;
   const info = file.statSync();
   const descriptor = info.isFile ? openDescriptor(system, path, "update") : -1;
   if (descriptor < 0) return -1;

@@ -4,6 +4,7 @@
 //
 // Source: send(2), recv(2), socket(7), tcp(7).
 
+import { usesFastPath } from "./fast_paths.ts";
 import { findDescriptor } from "./descriptors.ts";
 import { linux } from "./libc.ts";
 
@@ -21,16 +22,9 @@ const RENO = new TextEncoder().encode("reno");
 
 /** The descriptor of an accepted connection; `null` if direct access is not available. */
 export function descriptorOf(socket: Deno.TcpConn): number | null {
-  return linux() === null ? null : internalField(socket, "fd");
-}
-
-/** A number that Deno keeps in a private field of a socket; `null` if there is none. */
-export function internalField(
-  socket: Deno.TcpConn,
-  name: "fd" | "rid",
-): number | null {
+  if (linux() === null) return null;
   const key = Object.getOwnPropertySymbols(socket).find(({ description }) =>
-    description === `Deno.internal.${name}`
+    description === "Deno.internal.fd"
   );
   const value = key === undefined ? null : Reflect.get(socket, key);
   return typeof value === "number" ? value : null;
@@ -62,6 +56,7 @@ function setOption(
 
 /** For a peer on this machine: there is no link to congest, and BBR's pacing costs a timer for each packet. */
 export function sendUnpaced(descriptor: number): void {
+  if (!usesFastPath("loopbackReno")) return;
   linux()!.setsockopt(
     descriptor,
     IPPROTO_TCP,

@@ -8,7 +8,6 @@
 import { MINUTE_MS } from "../../base/units.ts";
 import type { startWorker, WorkerThread } from "../deno/worker.ts";
 import { type Clock, HostError } from "../host.ts";
-import { withoutBulkScheduling } from "./batch_scheduling.ts";
 import {
   DESCRIPTOR,
   fieldsOf,
@@ -165,18 +164,16 @@ export class SocketSender {
     this.#owners = new Array(SLOT_COUNT).fill(null);
     this.#submitted = this.#collected = 0;
     try {
-      this.#thread = withoutBulkScheduling(() =>
-        start<SharedArrayBuffer, null>(
-          "core/platform/host/linux/send_thread.ts",
-          {
-            onMessage: () => {
-              this.#ring = ring;
-              if (this.#isReportWanted) this.requestReport();
-              else this.collect();
-            },
-            onDeath: () => this.#died(),
+      this.#thread = start<SharedArrayBuffer, null>(
+        "core/platform/host/linux/send_thread.ts",
+        {
+          onMessage: () => {
+            this.#ring = ring;
+            if (this.#isReportWanted) this.requestReport();
+            else this.collect();
           },
-        )
+          onDeath: () => this.#died(),
+        },
       );
     } catch (error) {
       if (!(error instanceof HostError)) throw error;

@@ -4,7 +4,7 @@
 //
 // Source: zstd.h, "Simple API", "Explicit context" and "Memory management".
 
-import { usesFastPaths } from "./fast_paths.ts";
+import { usesFastPath } from "./fast_paths.ts";
 
 const CALLS = {
   ZSTD_versionNumber: { parameters: [], result: "u32" },
@@ -47,7 +47,7 @@ type Symbols = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 let loaded: Symbols | null | undefined;
 
 function library(): Symbols | null {
-  if (!usesFastPaths()) return null;
+  if (!usesFastPath("systemZstd")) return null;
   if (loaded !== undefined) return loaded;
   try {
     const { symbols } = Deno.dlopen("libzstd.so.1", CALLS);

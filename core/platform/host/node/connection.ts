@@ -5,6 +5,7 @@
 
 import type { Socket } from "node:net";
 import { hostError } from "../deno/error.ts";
+import { TlsStream } from "../deno/tls_stream.ts";
 import { type Address, type Connection, HostError } from "../host.ts";
 import { systemHost } from "../system_host.ts";
 import { Turn } from "../turns.ts";
@@ -14,12 +15,17 @@ import { closedError, ReadQueue } from "./read_queue.ts";
 
 /** A write encrypts all its bytes at once, so a larger one is split. */
 const WRITE_MAX_BYTES = 512 * 1024;
+/** For a smaller read, a copy is cheaper than telling the runtime about its buffer. */
+const IN_PLACE_MIN_BYTES = 8 * 1024;
+
+const RESOLVED = Promise.resolve();
 
 export class NodeConnection implements Connection {
   readonly peer: string;
   readonly local: string;
   readonly certificate: Uint8Array | null;
   readonly #socket: Socket;
+  readonly #stream: TlsStream | null;
   readonly #ahead: ReadAhead;
   readonly #received = new ReadQueue((count) => this.#ahead.consumed(count));
   readonly #turn = new Turn(systemHost.clock);
@@ -33,24 +39,56 @@ export class NodeConnection implements Connection {
     this.local = joinHostPort(socket.localAddress ?? "", socket.localPort);
     socket.setNoDelay(true);
     this.#ahead = new ReadAhead(socket);
-    socket.on("data", (chunk: Uint8Array) => {
-      this.#received.push(chunk);
-      this.#received.deliver();
-      this.#ahead.received(chunk.length);
+    this.#stream = TlsStream.open(socket, (bytes, isInPlace) => {
+      if (isInPlace) {
+        // The runtime reads several times in a row, before any promise continues.
+        this.#received.filled(bytes.length);
+        this.#receiveInPlace();
+        void RESOLVED.then(this.#deliver);
+      } else {
+        this.#received.push(bytes, true);
+        this.#received.deliver();
+        this.#received.copyBorrowed();
+      }
+      this.#ahead.received(bytes.length);
     });
-    socket.on("end", () => this.#received.end());
-    socket.on("error", (error) => {
+    if (this.#stream === null) {
+      socket.on("data", (chunk: Uint8Array) => {
+        this.#received.push(chunk);
+        this.#received.deliver();
+        this.#ahead.received(chunk.length);
+      });
+    }
+    const end = () => {
+      this.#stream?.receiveInto(null);
+      this.#received.end();
+    };
+    socket.on("end", end).on("close", end).on("error", (error) => {
       this.#error = error;
+      this.#stream?.receiveInto(null);
       this.#received.fail(() => this.#failure("read from", error));
     });
-    socket.on("close", () => this.#received.end());
   }
 
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
     this.#ahead.tune();
-    return this.#received.read(target);
+    const reading = this.#received.read(target);
+    if (this.#stream !== null && target.length >= IN_PLACE_MIN_BYTES) {
+      this.#receiveInPlace();
+    }
+    return reading;
   }
+
+  #receiveInPlace(): void {
+    const { freeSpace } = this.#received;
+    this.#stream!.receiveInto(freeSpace?.length ? freeSpace : null);
+  }
+
+  readonly #deliver = (): void => {
+    this.#stream!.receiveInto(null);
+    this.#received.deliver();
+  };
 
   write(source: Uint8Array): Promise<void> {
     return source.length > WRITE_MAX_BYTES
@@ -73,7 +111,7 @@ export class NodeConnection implements Connection {
   #write(source: Uint8Array): Promise<void> {
     if (!this.#isOpen) return Promise.reject(this.#closed("write to"));
     return new Promise((resolve, reject) => {
-      this.#socket.write(source, (error) => {
+      (this.#stream ?? this.#socket).write(source, (error) => {
         if (!error) resolve();
         else reject(this.#failure("write to", this.#error ?? error));
       });
@@ -90,6 +128,7 @@ export class NodeConnection implements Connection {
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
+    this.#stream?.receiveInto(null);
     this.#socket.destroy();
     this.#received.discard(() => this.#closed("read from"));
   }

@@ -18,6 +18,7 @@ export class ReadQueue {
   /** How many of the first chunks are copies of borrowed ones. */
   #copiedCount = 0;
   #waiting: WaitingRead | null = null;
+  #filledBytes = 0;
   /** What reads get after the last chunk: `null` at the end of the stream, or an error. */
   #end: (() => HostError) | null | undefined;
 
@@ -33,6 +34,16 @@ export class ReadQueue {
       this.#waiting = { target, resolve, reject };
       this.deliver();
     });
+  }
+
+  /** What is left of the waiting read's target; `null` if no read waits. */
+  get freeSpace(): Uint8Array | null {
+    return this.#waiting?.target.subarray(this.#filledBytes) ?? null;
+  }
+
+  /** The source has put bytes into `freeSpace` itself; `deliver` must follow. */
+  filled(count: number): void {
+    this.#filledBytes += count;
   }
 
   /** Adds a chunk; `deliver` must follow. A borrowed one is valid until `copyBorrowed`; a queue has only one kind. */
@@ -65,14 +76,14 @@ export class ReadQueue {
 
   /** Drops the queued data, and fails all reads. */
   discard(error: () => HostError): void {
-    this.#chunks.length = 0;
+    this.#chunks.length = this.#filledBytes = 0;
     this.fail(error);
   }
 
   /** Completes the waiting read, if there is data or the stream has ended. */
   deliver(): void {
     const waiting = this.#waiting;
-    const hasData = this.#chunks.length > 0;
+    const hasData = this.#chunks.length > 0 || this.#filledBytes > 0;
     if (waiting === null || (!hasData && this.#end === undefined)) return;
     this.#waiting = null;
     if (hasData) waiting.resolve(this.#take(waiting.target));
@@ -82,7 +93,8 @@ export class ReadQueue {
 
   #take(target: Uint8Array): number {
     const chunks = this.#chunks;
-    let count = 0;
+    let count = this.#filledBytes;
+    this.#filledBytes = 0;
     while (chunks.length > 0 && count < target.length) {
       const freeSpace = target.length - count;
       const chunk = chunks[0];

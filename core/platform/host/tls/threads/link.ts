@@ -11,7 +11,6 @@ import {
 } from "../../deno/shared_ring.ts";
 import type { startWorker, WorkerThread } from "../../deno/worker.ts";
 import { fileChangeCount } from "../../file_changes.ts";
-import { withoutBulkScheduling } from "../../linux/batch_scheduling.ts";
 import { linux } from "../../linux/libc.ts";
 import { systemHost } from "../../system_host.ts";
 import { Turn, TURN_MS } from "../../turns.ts";
@@ -57,12 +56,10 @@ export class ThreadLink {
     this.#events = events;
     this.#writer = new RingWriter(toThread, (run) => process.nextTick(run));
     this.#reader = new RingReader(toMain);
-    this.#worker = withoutBulkScheduling(() =>
-      start("core/platform/host/tls/threads/tls_thread.ts", {
-        onMessage() {},
-        onDeath: (reason) => this.#onDeath(reason),
-      })
-    );
+    this.#worker = start("core/platform/host/tls/threads/tls_thread.ts", {
+      onMessage() {},
+      onDeath: (reason) => this.#onDeath(reason),
+    });
     this.#worker.post({
       toThread,
       toMain,

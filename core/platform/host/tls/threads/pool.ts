@@ -12,6 +12,7 @@ import type { Socket } from "node:net";
 import { MINUTE_MS } from "../../../base/units.ts";
 import { duplicateDescriptor } from "../../deno/tls_handle.ts";
 import { coreCount, startWorker, usesWorkers } from "../../deno/worker.ts";
+import { usesFastPath } from "../../linux/fast_paths.ts";
 import { linux } from "../../linux/libc.ts";
 import type { TlsServer, TlsThreading } from "../tls.ts";
 import type { HandshakeEvents, ThreadConnection } from "./connection.ts";
@@ -33,7 +34,9 @@ export interface PoolOptions {
 
 /** `null` if TLS has to stay on the main thread. */
 export function newThreadPool(threading: TlsThreading): TlsThreadPool | null {
-  if (!usesWorkers() || linux() === null) return null;
+  if (!usesWorkers() || linux() === null || !usesFastPath("tlsThreads")) {
+    return null;
+  }
   return new TlsThreadPool(threading, {
     start: startWorker,
     coreCount: coreCount(),

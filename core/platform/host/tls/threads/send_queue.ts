@@ -5,11 +5,10 @@
 // while the thread's writes in flight exceed their budget. Sockets with much to send take
 // turns; the others send at once.
 
-import type { Socket } from "node:net";
 import type { FileRange } from "../../../base/file_range.ts";
 import { newBytes } from "../../../base/new_bytes.ts";
 import { KIB } from "../../../base/units.ts";
-import type { BulkWatch } from "../../linux/batch_scheduling.ts";
+import type { TlsStream } from "../../deno/tls_stream.ts";
 import { freeBuffer } from "../../../base/free_buffer.ts";
 import { systemHost } from "../../system_host.ts";
 import { failureOf, SEND_WINDOW_BYTES, ToMain, toPayload } from "./messages.ts";
@@ -22,8 +21,6 @@ export interface ThreadContext {
   /** Sends a message of this connection to the main thread. */
   readonly post: (kind: number, value?: number, payload?: Uint8Array) => void;
   readonly fileChangeCount: Int32Array<SharedArrayBuffer>;
-  /** Counts the bytes of all sockets, in both directions. */
-  readonly bulk: BulkWatch;
 }
 
 const BLOCK_BYTES = 256 * KIB;
@@ -35,7 +32,7 @@ let totalWritingBytes = 0;
 const turns = new SendTurns(systemHost.clock);
 
 export class SendQueue {
-  readonly #socket: Socket;
+  readonly #socket: Pick<TlsStream, "write">;
   readonly #context: ThreadContext;
   readonly #onError: (error: Error) => void;
   readonly #items: (Uint8Array | RangeReader)[] = [];
@@ -50,7 +47,7 @@ export class SendQueue {
   #isOpen = true;
 
   constructor(
-    socket: Socket,
+    socket: Pick<TlsStream, "write">,
     context: ThreadContext,
     onError: (error: Error) => void,
   ) {
@@ -193,7 +190,6 @@ export class SendQueue {
 
   #write(bytes: Uint8Array): void {
     this.#report(this.#items.length === 0);
-    this.#context.bulk.received(bytes.length);
     this.#setWriting(2 * bytes.length); // With the encrypted copy.
     this.#socket.write(bytes, (error) => {
       this.#setWriting(0);

@@ -2,7 +2,7 @@
 
 import type { Socket } from "node:net";
 import { SECOND_MS } from "../../../base/units.ts";
-import { freeBuffer } from "../../../base/free_buffer.ts";
+import { TlsStream } from "../../deno/tls_stream.ts";
 import { ReadAhead } from "../../node/read_ahead.ts";
 import { startHandshake } from "../handshake.ts";
 import type { TlsServer } from "../tls.ts";
@@ -102,22 +102,21 @@ export class ThreadSocket {
 
   #serve(socket: Socket, certificate: Uint8Array | null): void {
     if (!this.#isOpen) return void socket.destroy();
-    const { post, bulk } = this.#context;
+    const { post } = this.#context;
     const ahead = this.#ahead = new ReadAhead(
       socket,
       () => this.#isOpen && post(ToMain.starved),
     );
     const fail = (error: Error) => this.#close(failureOf(error));
     this.#socket = socket;
-    this.#queue = new SendQueue(socket, this.#context, fail);
     post(ToMain.secured, 0, certificate ?? undefined);
-    socket.on("data", (chunk: Uint8Array) => {
+    const onData = (chunk: Uint8Array) => {
       if (!this.#isOpen) return;
       post(ToMain.bytes, 0, chunk);
       ahead.received(chunk.length);
-      bulk.received(chunk.length);
-      if (chunk.length === chunk.buffer.byteLength) freeBuffer(chunk);
-    });
+    };
+    const stream = TlsStream.open(socket, onData) ?? socket.on("data", onData);
+    this.#queue = new SendQueue(stream, this.#context, fail);
     socket.on("end", () => this.#isOpen && post(ToMain.ended));
     socket.on("error", fail);
     socket.on("close", () => this.#close(null));

@@ -8,7 +8,6 @@ import {
   RingWriter,
 } from "../../deno/shared_ring.ts";
 import { connectToMainThread } from "../../deno/worker.ts";
-import { BulkWatch } from "../../linux/batch_scheduling.ts";
 import { lowerThreadPriority } from "../../linux/cores.ts";
 import type { TlsServer } from "../tls.ts";
 import { fromPayload, type ThreadSetup, ToThread } from "./messages.ts";
@@ -24,7 +23,6 @@ async function serve(setup: ThreadSetup): Promise<void> {
   const reader = new RingReader(setup.toThread);
   const writer = new RingWriter(setup.toMain, (run) => process.nextTick(run));
   const sockets = new Map<number, ThreadSocket>();
-  const bulk = new BulkWatch();
   let server: TlsServer;
 
   const adopt = (id: number, descriptor: number) => {
@@ -33,7 +31,6 @@ async function serve(setup: ThreadSetup): Promise<void> {
     const socket = new ThreadSocket({
       post: (kind, value, payload) => writer.post(kind, id, value, payload),
       fileChangeCount,
-      bulk,
       onClosed: () => sockets.delete(id),
     });
     sockets.set(id, socket);
