@@ -25,11 +25,7 @@ import {
   type SaturationLoad,
   singleBrokerLoads,
 } from "./loads/saturation_loads.ts";
-import {
-  onOneCore,
-  startClusters,
-  startSingleBrokers,
-} from "./loads/servers.ts";
+import { startClusters, startSingleBrokers, wrapped } from "./loads/servers.ts";
 import { warmUp } from "./loads/warm_up.ts";
 import { SaturationTables } from "./report/saturation_tables.ts";
 
@@ -96,7 +92,7 @@ try {
     await using stack = new AsyncDisposableStack();
     const own = await Deno.makeTempDir({ dir: directory });
     const targets = await startSingleBrokers({
-      builds: [await onOneCore(build, own), build],
+      builds: [wrapped("taskset 1", build, `${own}/one-core`), build],
       hasKafka: false,
       directory: own,
       generator,

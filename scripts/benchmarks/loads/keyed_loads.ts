@@ -103,6 +103,14 @@ export const keyedLoads: readonly KeyedLoad[] = [
   },
 ];
 
+export const securedLoads: readonly KeyedLoad[] = [
+  { title: "keys, 100 partitions", options: { rates: [200, ...TWO_RATES] } },
+  {
+    title: "no keys, 12 partitions",
+    options: { rates: [SATURATED], keys: false, partitions: 12 },
+  },
+];
+
 export class KeyedDriver {
   readonly #program: string;
 
@@ -125,11 +133,11 @@ export class KeyedDriver {
    * @throws {Error} If a record is not acknowledged or does not arrive.
    */
   async run(
-    { bootstrap, pids }: NodesTarget,
+    { bootstrap, pids, caFile: ca = "" }: NodesTarget,
     options: DriverOptions,
     seconds: number,
   ): Promise<KeyedResult[]> {
-    const flags = Object.entries({ ...options, seconds, bootstrap, pids })
+    const flags = Object.entries({ ...options, seconds, bootstrap, pids, ca })
       .map(([name, value]) => `-${name}=${value}`);
     const { stdout } = await timed(this.#program, flags);
     return stdout.trim().split("\n")

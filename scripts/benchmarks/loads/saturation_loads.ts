@@ -204,6 +204,18 @@ export const singleBrokerLoads: readonly SaturationLoad[] = [
     run: fetch({ connections: 4, tls: 1 }),
   },
   {
+    title: "TLS, 100 B, 10 connections",
+    unit: "requests",
+    isExtra: true,
+    run: produce(SMALL, { connections: 10, partitions: 10, tls: 1 }),
+  },
+  {
+    title: "TLS, 128 kB batches",
+    unit: "MB",
+    isExtra: true,
+    run: produce(LARGE, { ...BULK, tls: 1 }),
+  },
+  {
     title: "1,000 records/s to 50 waiting consumers",
     unit: "requests",
     isExtra: true,

@@ -24,6 +24,7 @@ import {
 } from "../../harness/probe.ts";
 import { ManagedProcess } from "../../harness/process.ts";
 import type { LoadGenerator, Target } from "./load_generator.ts";
+import { createSecurity } from "./security.ts";
 
 /** As in Kafka's start script. */
 const JVM_FLAGS = [
@@ -55,10 +56,14 @@ const QUIET_WINDOWS_MAX = 8;
 /** Combined nodes, for a client that finds the leaders itself. */
 export interface NodesTarget extends Target {
   readonly bootstrap: string;
+  /** Set if the nodes are secured. */
+  readonly caFile?: string;
 }
 
 /** How kq's nodes differ from the default. */
 export interface NodeSetup {
+  /** With TLS, SCRAM and ACLs. */
+  readonly isSecured?: boolean;
   readonly env?: Record<string, string>;
   /** Log directories of each broker. */
   readonly directoryCount?: number;
@@ -170,14 +175,14 @@ export async function startSingleBrokers(
   }];
 }
 
-/** Writes a script that runs an executable on the first core. @returns Its path. */
-export async function onOneCore(
+/** Writes a script that runs an executable through a command, such as `taskset 1`. @returns Its path. */
+export function wrapped(
+  command: string,
   executable: string,
-  directory: string,
-): Promise<string> {
-  const path = `${directory}/one-core`;
+  path: string,
+): string {
   const quoted = `'${executable.replaceAll("'", "'\\''")}'`;
-  await Deno.writeTextFile(path, `#!/bin/sh\nexec taskset 1 ${quoted} "$@"\n`, {
+  Deno.writeTextFileSync(path, `#!/bin/sh\nexec ${command} ${quoted} "$@"\n`, {
     mode: 0o755,
   });
   return path;
@@ -216,16 +221,27 @@ export async function startClusters(
 /** Three combined nodes of Apache Kafka, with two log directories each, as in the published deployments. */
 export async function startKafkaNodes(
   { directory, stack }: Pick<ServerOptions, "directory" | "stack">,
+  { isSecured }: Pick<NodeSetup, "isSecured"> = {},
 ): Promise<NodesTarget> {
+  const own = await Deno.makeTempDir({ dir: directory });
+  const security = isSecured ? createSecurity(own) : null;
   const cluster = stack.use(
     await KraftCluster.start({
-      directory: `${directory}/kafka-cluster`,
+      directory: own,
+      formatArgs: security?.formatArgs,
       nodes: 3,
       jvmFlags: JVM_FLAGS,
-      settings: (node) => ({ ...SETTINGS, ...nodeSettings(node, 2) }),
+      settings: (node) => ({
+        ...SETTINGS,
+        ...nodeSettings(node, 2),
+        ...security?.settings(node),
+      }),
     }),
   );
-  return nodesTarget(cluster, "kafka", "Kafka 4.4");
+  return {
+    ...nodesTarget(cluster, "kafka", "Kafka 4.4"),
+    caFile: security?.caFile,
+  };
 }
 
 /** Three combined nodes of kq. */
@@ -233,11 +249,15 @@ export async function startKqNodes(
   { build, directory, stack }:
     & Pick<ServerOptions, "directory" | "stack">
     & { readonly build: string },
-  { env, directoryCount = 1, brokerCount }: NodeSetup = {},
+  { env, directoryCount = 1, brokerCount, isSecured }: NodeSetup = {},
 ): Promise<NodesTarget> {
+  const own = await Deno.makeTempDir({ dir: directory });
+  const security = isSecured ? createSecurity(own) : null;
   const cluster = stack.use(
     new KraftCluster({
-      directory: await Deno.makeTempDir({ dir: directory }),
+      directory: own,
+      formatArgs: security?.formatArgs,
+      isFormattedByKq: true,
       nodes: 3,
       kq: build,
       kqEnv: env,
@@ -245,11 +265,16 @@ export async function startKqNodes(
       settings: (node) => ({
         ...KQ_SETTINGS,
         ...nodeSettings(node, directoryCount),
+        ...security?.settings(node),
       }),
     }),
   );
-  await startMachines(cluster, brokerCount ?? 1, stack);
-  return nodesTarget(cluster, "kq", build);
+  if (security === null) await startMachines(cluster, brokerCount ?? 1, stack);
+  else {
+    await cluster.format();
+    await cluster.startKq();
+  }
+  return { ...nodesTarget(cluster, "kq", build), caFile: security?.caFile };
 }
 
 function nodeSettings(

@@ -113,6 +113,36 @@ export class SaturationTables {
     });
   }
 
+  /** @param targets A broker with all fast paths, and then brokers that each lack the one in their label. */
+  printGains(
+    targets: readonly Target[],
+    loads: readonly SaturationLoad[],
+  ): Promise<void> {
+    const head = [
+      "load",
+      "fast path",
+      "with",
+      "without",
+      "with / without",
+      "CPU time per unit, with / without",
+      "the main thread's alone",
+    ];
+    return this.#printTable(head, targets, loads, async (load) => {
+      const [all, ...others] = await this.#throughput(targets, load);
+      for (const [index, { rate, cpuUs, mainThreadUs }] of others.entries()) {
+        printRow(
+          titleOf(load),
+          targets[index + 1].label,
+          format(all.rate),
+          format(rate),
+          ratio(all.rate, rate),
+          ratio(all.cpuUs, cpuUs),
+          ratio(all.mainThreadUs, mainThreadUs),
+        );
+      }
+    });
+  }
+
   /** @param targets A broker that may use one core, and one that may use all. */
   printCores(
     targets: readonly Target[],

@@ -15,8 +15,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Retries are fast, because a new topic has no leaders at first.
 func newClient(options ...kgo.Opt) *kgo.Client {
+	return newClientOf("app", options...)
+}
+
+// Retries are fast, because a new topic has no leaders at first.
+func newClientOf(user string, options ...kgo.Opt) *kgo.Client {
+	options = append(options, securityOptions(user)...)
 	client, err := kgo.NewClient(append(options,
 		kgo.SeedBrokers(strings.Split(*bootstrap, ",")...),
 		kgo.DefaultProduceTopic(topic),
@@ -29,7 +34,7 @@ func newClient(options ...kgo.Opt) *kgo.Client {
 }
 
 func newAdmin() *kgo.Client {
-	return newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	return newClientOf("admin", kgo.RecordPartitioner(kgo.ManualPartitioner()))
 }
 
 func createTopic(admin *kgo.Client) {

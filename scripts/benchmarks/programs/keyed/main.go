@@ -69,6 +69,7 @@ func main() {
 
 	step = "creating the topic"
 	admin := newAdmin()
+	createACLs(admin)
 	createTopic(admin)
 	step = "forming the group"
 	load := startLoad()

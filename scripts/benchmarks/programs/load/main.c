@@ -9,7 +9,7 @@
 //   latency  batch=FILE rate= partitions=: open loop, from the time a record was due until a consumer has it
 //   connect  connections= rate=: one ApiVersions request on each new connection
 //   floor    file=: a server that only appends what is produced, and sends that file to fetches
-// All loads take seconds= and pids= (the processes whose CPU time is reported); fetch and connect take tls=1.
+// All loads take seconds= and pids= (the processes whose CPU time is reported); produce, fetch and connect take tls=1.
 #include "load.h"
 #include <signal.h>
 

@@ -8,7 +8,9 @@ typedef struct {
   int fd, in_flight, next_request, received;
   /** Of the request that is being sent. */
   size_t sent;
+  int is_sending;
   byte *input;
+  SSL *tls;
 } Producer;
 
 static int per_request, response_header_bytes, response_bytes, in_flight_max, request_count;
@@ -40,10 +42,19 @@ Buffer produce_request(int first_partition, int partitions) {
   return request;
 }
 
+/** Returns the number of bytes that have arrived, without waiting. */
+static long receive_some(Producer *p) {
+  long size = response_bytes * in_flight_max - p->received;
+  long count = p->tls ? SSL_read(p->tls, p->input + p->received, size) : recv(p->fd, p->input + p->received, size, MSG_DONTWAIT);
+  if (count > 0) return count;
+  int must_wait = p->tls ? SSL_get_error(p->tls, count) == SSL_ERROR_WANT_READ : count < 0 && errno == EAGAIN;
+  if (!must_wait) fail("the server closed the connection");
+  return 0;
+}
+
 static void receive_responses(Producer *p) {
-  long count = recv(p->fd, p->input + p->received, response_bytes * in_flight_max - p->received, MSG_DONTWAIT), at = 0;
-  if (count == 0 || (count < 0 && errno != EAGAIN)) fail("the server closed the connection");
-  if (count > 0) p->received += count;
+  long count = receive_some(p), at = 0;
+  p->received += count;
   for (; p->received - at >= response_bytes; at += response_bytes, p->in_flight--, completed++) {
     for (int i = 0; i < per_request; i++) {
       long code = load_int(p->input + at + response_header_bytes + PARTITION_RESPONSE_BYTES * i + 4, 2);
@@ -52,17 +63,20 @@ static void receive_responses(Producer *p) {
   }
   p->received -= at;
   memmove(p->input, p->input + at, p->received);
+  if (p->tls && count > 0 && SSL_has_pending(p->tls)) receive_responses(p);
 }
 
 static void send_requests(Producer *p, long allowed) {
-  while (p->sent > 0 || (p->in_flight < in_flight_max && started < allowed)) {
+  while (p->is_sending || (p->in_flight < in_flight_max && started < allowed)) {
     Buffer *request = requests + p->next_request;
-    long count = send(p->fd, request->data + p->sent, request->size - p->sent, MSG_DONTWAIT);
+    // OpenSSL must repeat a write that could not complete.
+    if (!p->is_sending) p->is_sending = 1, p->in_flight++, started++;
+    long count = p->tls ? SSL_write(p->tls, request->data, request->size)
+                        : send(p->fd, request->data + p->sent, request->size - p->sent, MSG_DONTWAIT);
     if (count <= 0) return;
-    if (p->sent == 0) p->in_flight++, started++;
     p->sent += count;
     if (p->sent < request->size) return;
-    p->sent = 0;
+    p->sent = p->is_sending = 0;
     p->next_request = (p->next_request + 1) % request_count;
   }
 }
@@ -80,7 +94,10 @@ void run_produce(void) {
   Producer *producers = calloc(count, sizeof *producers);
   for (int i = 0; i < count; i++) {
     Producer *p = producers + i;
-    p->fd = connect_to_server()->fd;
+    Connection *connection = connect_to_server();
+    p->fd = connection->fd;
+    p->tls = connection->tls;
+    fcntl(p->fd, F_SETFL, O_NONBLOCK);
     p->next_request = (long)i * request_count / count;
     p->input = malloc(response_bytes * in_flight_max);
     epoll_ctl(poll, EPOLL_CTL_ADD, p->fd, &(struct epoll_event){EPOLLIN | EPOLLOUT | EPOLLET, {.ptr = p}});
