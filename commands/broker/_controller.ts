@@ -53,7 +53,12 @@ export async function runController(
     closeHttp = await serveControllerHttp(controller);
     const started = node.startController(thisProgram(context));
     await (manager?.waitingForQuorum(started) ?? started);
-    logMemoryLimit(controller.context.logger, config, denoMemory);
+    logMemoryLimit(
+      controller.context.logger,
+      config,
+      denoMemory,
+      controller.listeners.bound,
+    );
     for (const line of open) note(line, WARN);
     const addresses = controller.listeners.bound.map(({ listener, address }) =>
       `${listener}://${formatAddress(address)}`

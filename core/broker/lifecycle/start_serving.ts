@@ -99,6 +99,8 @@ export function startServing(
   const apis = features.start(served);
   instance.onClose(() => instance.monitoring.close());
   instance.monitoring.start(broker);
+  const memory = instance.options.program?.vitals.memory;
+  if (memory) logMemoryLimit(broker.logger, broker.config, memory, bound);
   startMemoryRelease(instance);
   const { sendSpan } = instance.options;
   if (sendSpan) instance.monitoring.onRequest = requestTraces(broker, sendSpan);
@@ -119,11 +121,6 @@ export function startServing(
 function startMemoryRelease(instance: BrokerInstance): void {
   const { clock, rpcServer, options: { program } } = instance;
   if (!program) return;
-  logMemoryLimit(
-    instance.options.logger,
-    instance.configuration.config,
-    program.vitals.memory,
-  );
   instance.onClose(releaseMemoryAfterBursts({
     clock,
     vitals: program.vitals,

@@ -36,6 +36,7 @@ const LIMITS: ServerLimits = {
 
 interface Started {
   readonly server: RpcServer;
+  readonly port: number;
   readonly counts: ServerCounts;
   readonly lines: string[];
   connect(): Promise<Connection>;
@@ -66,7 +67,13 @@ async function start(
     host: "127.0.0.1",
     port: 0,
   });
-  return { server, counts, lines, connect: () => on.net.connect(address) };
+  return {
+    server,
+    port: address.port,
+    counts,
+    lines,
+    connect: () => on.net.connect(address),
+  };
 }
 
 /** A frame whose payload is one byte, and then `size - 1` zeroes. */
@@ -422,5 +429,23 @@ Deno.test("RpcServer accepts one empty frame if the handler allows it", async ()
   );
   deepStrictEqual(await readBytes(io, 3), [1, 0]);
   io.close();
+  await server.close(1000);
+});
+
+Deno.test("RpcServer still responds to a client that has closed its own side", async () => {
+  const { server, port } = await start((_bytes, _connection, request) => {
+    let code = 1;
+    request.onCancel(() => code = 0);
+    return new PendingReply(
+      sleep(host.clock, 50).then(() => respond(code)),
+      true,
+    );
+  });
+  using socket = await Deno.connect({ hostname: "127.0.0.1", port });
+  await socket.write(frame(1));
+  await socket.closeWrite();
+  const response = new Uint8Array(1);
+  await socket.read(response);
+  strictEqual(response[0], 1);
   await server.close(1000);
 });

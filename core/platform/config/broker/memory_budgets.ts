@@ -7,6 +7,7 @@
 // expire a producer id, apply only if the operator has set `memory.limit.bytes`: a workload
 // that uses little of the other budgets may exceed one of them and still fit.
 
+import { isLoopback } from "../../base/ip_network.ts";
 import type { Logger } from "../../base/logger.ts";
 import { GIB, KIB, MIB } from "../../base/units.ts";
 import type { BrokerConfig } from "./broker_config.ts";
@@ -79,19 +80,21 @@ export function memoryBudgets(
   };
 }
 
-/** Logs a node's limit and its source. Having the whole machine is worth only a debug line. */
+/** Logs a node's limit and its source. A developer's node, on loopback and without a limit, does so only for debugging. */
 export function logMemoryLimit(
   logger: Logger,
   config: Pick<BrokerConfig, "memory.limit.bytes">,
   memory: { limitBytes(): number; machineBytes(): number },
+  listeners: readonly { readonly address: { readonly host: string } }[],
 ): void {
   const setBytes = config["memory.limit.bytes"];
   const systemBytes = memory.limitBytes();
+  const isLocal = listeners.every(({ address }) => isLoopback(address.host));
   const [sizeBytes, source, level] = setBytes > 0
     ? [setBytes, "memory.limit.bytes", "info"] as const
     : systemBytes < memory.machineBytes()
     ? [systemBytes, "the cgroup", "info"] as const
-    : [systemBytes, "the machine's size", "debug"] as const;
+    : [systemBytes, "the machine's size", isLocal ? "debug" : "info"] as const;
   logger(
     `The memory limit is ${Math.floor(sizeBytes / MIB)} MiB, from ${source}`,
     { level },
