@@ -8,7 +8,7 @@
 import { stackOf, WARN } from "../../platform/base/logger.ts";
 import { BUILD_VERSION } from "../../platform/base/version.ts";
 import type { Access } from "../auth/authorizer.ts";
-import { ScramCredentials } from "../auth/scram_credentials.ts";
+import { scramAccount } from "../auth/scram_credentials.ts";
 import { lastingZnodes } from "../../client/zookeeper/lasting_znodes.ts";
 import { connectZnodes } from "../../client/zookeeper/networked_znodes.ts";
 import type { ZooKeeperOptions } from "../../client/zookeeper/zookeeper_client.ts";
@@ -146,11 +146,11 @@ export class KraftController implements ControllerState {
             : new Error(String(error)),
         )
     );
-    const credentials = new ScramCredentials({
-      clientEntity: ({ user }) => Promise.resolve(this.#userConfig(user!)),
-    });
     this.listeners = new ControllerListeners(this, {
-      findAccount: (user, mechanism) => credentials.find(user, mechanism),
+      findAccount: (user, mechanism) =>
+        Promise.try(() =>
+          scramAccount(user, this.#userConfig(user), mechanism)
+        ),
       onFatal: this.fail,
       tls,
     });

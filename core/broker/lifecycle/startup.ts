@@ -41,7 +41,11 @@ export async function startUp(
 ): Promise<RunningBroker> {
   const { logger, quorum } = instance.options;
   const features = await openFeatures(instance);
-  const connected = await connect(instance);
+  const accounts = new ScramCredentials(
+    instance.clock,
+    (user) => instance.serving!.broker.cluster.clientEntity({ user }),
+  );
+  const connected = await connect(instance, accounts);
   const { listeners, znodes } = connected;
   const registered = await joinCluster(instance, connected);
   if (quorum?.kind === "controllers") {
@@ -52,6 +56,7 @@ export async function startUp(
   instance.onClose(
     await followClientEntities(znodes, async (entities) => {
       instance.quotas.set(entities);
+      accounts.update(entities);
       connected.logins.usersVersion++;
       if (instance.serving) {
         await disconnectDeletedUsers(instance.serving.broker, entities);
@@ -111,11 +116,12 @@ async function openFeatures(instance: BrokerInstance): Promise<FeatureSet> {
 /** Binds the listeners, and opens the session with the coordinator. */
 async function connect(
   instance: BrokerInstance,
+  accounts: ScramCredentials,
 ): Promise<Connected & { logins: SaslListeners }> {
   const { host, config } = instance.options;
   const wanted = brokerListeners(config);
   const earlySession = await foreseeKeys(instance, wanted);
-  const logins = loginsAt(instance, wanted);
+  const logins = loginsAt(instance, accounts, wanted);
   const links = linkSecurity({
     host,
     config,
@@ -166,10 +172,10 @@ async function foreseeKeys(
 
 function loginsAt(
   instance: BrokerInstance,
+  accounts: ScramCredentials,
   listeners: readonly BrokerListener[],
 ): SaslListeners {
   const { host, jaas = new Map(), logger } = instance.options;
-  let accounts: ScramCredentials | null = null;
   return new SaslListeners({
     host,
     config: () => instance.configuration.config,
@@ -180,10 +186,7 @@ function loginsAt(
     metrics: instance.metrics,
     findToken: (id, mechanism) =>
       instance.serving!.broker.delegationTokens.account(id, mechanism),
-    findAccount: (user, mechanism) => {
-      accounts ??= new ScramCredentials(instance.serving!.broker.cluster);
-      return accounts.find(user, mechanism);
-    },
+    findAccount: (user, mechanism) => accounts.find(user, mechanism),
   });
 }
 
