@@ -22,6 +22,8 @@ import { isWorthTrimming, TRIM_MIN_BYTES } from "./trim_rules.ts";
 
 interface TrimmedLog extends RetainedLog {
   readonly earliestOffset: number;
+  readonly lastStableOffset: number;
+  readonly remote: { readonly isInUse: boolean };
   readonly lookups: LogLookups;
   deleteRecordsBefore(offset: number): number;
 }
@@ -151,8 +153,10 @@ export class LogTrimmer {
       ? { baseOffset: offset, position: segment.sizeBytes }
       : segment.find(offset);
     if (point === null || point.baseOffset > offset) return null;
-    // Only the cleaner rewrites a compacted log, and a copy would hide corrupt ranges.
-    const mayCopy = !config["cleanup.policy"].includes("compact") &&
+    // Only the cleaner rewrites a compacted log, tiered storage may have uploaded the segment, and a
+    // copy would hide corrupt ranges.
+    const mayCopy = !this.#log.remote.isInUse &&
+      !config["cleanup.policy"].includes("compact") &&
       this.#storage.cleanedOffset === null &&
       segment.corruptRanges.length === 0 &&
       !startsInOldFormat(segment, point);
@@ -189,10 +193,25 @@ export class LogTrimmer {
     const firstMs = first.firstTimestampMs ?? -1;
     if (config["retention.ms"] >= 0 && firstMs >= 0 && firstMs < expiredMs) {
       const retained = log.lookups.offsetForTimestamp(expiredMs);
-      offset = Math.max(offset, retained?.offset ?? endOffset);
+      const expiredEnd = Math.min(retained?.offset ?? endOffset, endOffset);
+      // A record without a timestamp is known to be old only if an expired record follows it.
+      if (hasTimestamp(first, expiredEnd - 1)) {
+        offset = Math.max(offset, expiredEnd);
+      }
     }
-    return Math.min(offset, endOffset, log.highWatermark, heldFromOffset(log));
+    return Math.min(
+      offset,
+      endOffset,
+      log.lastStableOffset,
+      heldFromOffset(log),
+    );
   }
+}
+
+function hasTimestamp(segment: Segment, offset: number): boolean {
+  const batch = segment.find(offset);
+  return batch !== null &&
+    (segment.scan(batch.position).next()?.maxTimestampMs ?? -1) >= 0;
 }
 
 /** The header of a compressed message set in format 0 or 1 does not show its first offset. */

@@ -7,7 +7,9 @@ import {
   appendTest,
   createTestLog,
   readAll,
+  testBatch,
   testTopicConfig,
+  valuesOf,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import type { PartitionLog } from "../partition_log.ts";
@@ -101,6 +103,51 @@ for (const [name, freeBytes, settings, offset] of RETENTIONS) {
       equal(readAll(log).length, 100 - offset);
     }));
 }
+
+for (
+  const [kind, options] of [
+    ["an open transaction", {
+      timestampMs: 5,
+      producerId: 1,
+      producerEpoch: 0,
+      baseSequence: 0,
+      isTransactional: true,
+    }],
+    ["a record without a timestamp", { timestampMs: -1 }],
+  ] as const
+) {
+  Deno.test(`retention inside a segment keeps ${kind}`, () =>
+    withLog(MIB, async (log, { host }) => {
+      const nowMs = host.clock.wallMs();
+      const batch = testBatch(["kept"], {
+        ...options,
+        baseOffset: 100,
+        partitionLeaderEpoch: 0,
+      });
+      log.appendFollowing(batch, { leaderEpoch: 0, nowMs });
+      appendTest(log, ["new"], { nowMs, timestampMs: nowMs });
+      log.updateConfig(testTopicConfig({ "retention.ms": MINUTE_MS }));
+      await log.trimmer.trim(nowMs);
+      deepEqual(valuesOf(readAll(log).slice(-2)), ["kept", "new"]);
+    }));
+}
+
+Deno.test("a copy that runs out of space leaves the directory online, and is retried", () =>
+  withLog(MIB, async (log, { host, disk }) => {
+    disk.failNthCall(
+      1,
+      "noSpace",
+      ({ action, path }) => action === "write" && path.endsWith(".cleaned"),
+    );
+    log.deleteRecordsBefore(90);
+    await sleep(host.clock, 10_000);
+    deepEqual(
+      [disk.isFaultSpent, log.isOnline, log.segments.first.baseOffset],
+      [true, true, 0],
+    );
+    await sleep(host.clock, MINUTE_MS);
+    equal(log.segments.first.baseOffset, 90);
+  }));
 
 for (const moment of ["during", "after"]) {
   Deno.test(`a truncation ${moment} a trim keeps the producers of the deleted records`, () =>

@@ -16,7 +16,7 @@ import { type Clock, expiryTimeMs } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { DeletedSegments } from "./expired_segments.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { INFO, type Logger } from "../../platform/base/logger.ts";
+import { INFO, type Logger, stackOf } from "../../platform/base/logger.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
 import { rulesOf } from "./retention_rules.ts";
 
@@ -116,10 +116,13 @@ export class Retention {
         INFO,
       );
     } catch (error) {
-      if (!(error instanceof KafkaError)) throw error;
+      // The log still has its old segment, so the broker can continue after any error.
+      const reason = error instanceof KafkaError
+        ? error.message
+        : stackOf(error);
       this.#trimRetryMs.set(log, clock.monotonicMs() + TRIM_BACKOFF_MS);
       report(
-        `Cannot free the deleted records of ${log.name}: ${error.message}`,
+        `Cannot free the deleted records of ${log.name}: ${reason}`,
       );
     }
   }
