@@ -1,5 +1,6 @@
 // The check of kq doctor for a backup location. It reads no records; `verify.ts` does.
 
+import { commandLine } from "../../platform/base/command_call.ts";
 import { HOUR_MS } from "../../platform/base/units.ts";
 import { ObjectStoreError } from "../../platform/objects/object_store.ts";
 import type { Admin } from "../../client/admin.ts";
@@ -23,13 +24,15 @@ import type { Repository } from "./format/repository.ts";
 /** A daily backup may be late by two hours. */
 const AGE_MAX_MS = 26 * HOUR_MS;
 
+interface LocationFlags {
+  readonly backup: string | undefined;
+  readonly "key-file": string | undefined;
+}
+
 /** @param admin `null` skips the comparison with the cluster. */
 export function examineLocation(
   context: CommandContext,
-  flags: {
-    readonly backup: string | undefined;
-    readonly "key-file": string | undefined;
-  },
+  flags: LocationFlags,
   admin: Admin | null,
 ): Promise<Outcome[]> {
   return withLocation(
@@ -37,7 +40,7 @@ export function examineLocation(
     ["--backup", flags.backup],
     flags,
     async (repository, job) =>
-      outcomesOf("backups", await checkLocation(job, repository, admin)),
+      outcomesOf("backups", await checkLocation(job, repository, admin, flags)),
   );
 }
 
@@ -45,8 +48,17 @@ async function checkLocation(
   job: Job,
   repository: Repository,
   admin: Admin | null,
+  { backup, "key-file": keyFile }: LocationFlags,
 ): Promise<Findings> {
   const { url } = repository, nowMs = job.clock.wallMs();
+  const create = commandLine({
+    command: "backup create",
+    flags: { to: backup, "key-file": keyFile },
+  });
+  const verify = commandLine({
+    command: "backup verify",
+    flags: { all: true, from: backup, "key-file": keyFile },
+  });
   const findings: Finding[] = [];
   const attempt = async <T>(fix: string, step: () => Promise<T>) => {
     try {
@@ -73,10 +85,9 @@ async function checkLocation(
     findings.push({
       what: `${url} has no complete backup`,
       why: "nothing can be restored",
-      mend: "kq backup create",
+      mend: create,
     });
-  } else {manifest = await attempt("kq backup verify --all", () =>
-      repository.readManifest(id));}
+  } else manifest = await attempt(verify, () => repository.readManifest(id));
   if (manifest !== undefined) {
     if (nowMs - manifest.timeMs > AGE_MAX_MS) {
       findings.push({
@@ -84,7 +95,7 @@ async function checkLocation(
           formatMoment(manifest.timeMs)
         }`,
         why: "later changes cannot be restored",
-        mend: "check the job that runs kq backup create",
+        mend: `check the job that runs ${create}`,
       });
     }
     await withoutLostData(
@@ -95,7 +106,7 @@ async function checkLocation(
         findings.push({
           what: `${partition}: ${problem}`,
           why: `backup ${id} cannot be restored`,
-          mend: "kq backup create",
+          mend: create,
         }),
     );
   }

@@ -57,8 +57,8 @@ function findingsOf(
         why:
           "without a dead-letter topic, rejected records and those out of attempts are never processed",
         mend: `set errors.deadletterqueue.topic.name on the group; ${
-          commandOn("kq offset reset", group)
-        } delivers them again`,
+          commandOn("kq offset reset --share --all-topics --to-earliest", group)
+        } previews a new delivery of all records, and --execute starts it`,
       }]
       : [],
     ...recent?.expired

@@ -64,6 +64,8 @@ export async function offlineEnsembleServers(
   return statuses.filter(({ error }) => error !== null).map(({ address }) =>
     `server ${
       serverText(address)
-    } of the coordinator ensemble is unreachable or not serving (kq coordinator status)`
+    } of the coordinator ensemble is unreachable or not serving (kq coordinator status ${
+      servers.map(serverText).join()
+    })`
   );
 }
