@@ -2,7 +2,7 @@
 
 import { equal } from "node:assert/strict";
 import { encodeUtf8 } from "../platform/base/bytes.ts";
-import { createAdmin } from "../client/admin.ts";
+import { type Admin, createAdmin } from "../client/admin.ts";
 import { denoHost } from "../platform/host/deno_host.ts";
 import { encodeBatch } from "../platform/record/record_batch.ts";
 import { exchange } from "../platform/rpc/exchange.ts";
@@ -11,18 +11,28 @@ import {
   produceResponse,
 } from "../platform/wire/kafka/messages/produce.ts";
 
+interface HangingBatch {
+  readonly producerId: number;
+  readonly producerEpoch?: number;
+  readonly ageMs: number;
+}
+
 /** Writes a transactional batch that no coordinator knows of, as a lost request may. */
-export async function leaveHanging(
+export function leaveHanging(
   { broker }: { readonly broker: { readonly address: string } },
-  { producerId, producerEpoch = 0, ageMs }: {
-    readonly producerId: number;
-    readonly producerEpoch?: number;
-    readonly ageMs: number;
-  },
+  batch: HangingBatch,
 ): Promise<void> {
-  const admin = createAdmin(denoHost(), {
-    "bootstrap.servers": broker.address,
-  });
+  return writeHanging(
+    createAdmin(denoHost(), { "bootstrap.servers": broker.address }),
+    batch,
+  );
+}
+
+/** As `leaveHanging`, through a client, which it closes. */
+export async function writeHanging(
+  admin: Admin,
+  { producerId, producerEpoch = 0, ageMs }: HangingBatch,
+): Promise<void> {
   const { cluster } = admin;
   const deadlineMs = cluster.deadline();
   await cluster.fetchMetadata(["t"], { deadlineMs });
@@ -30,7 +40,7 @@ export async function leaveHanging(
   const records = encodeBatch({
     records: [{
       offset: 0,
-      timestampMs: Date.now() - ageMs,
+      timestampMs: cluster.host.clock.wallMs() - ageMs,
       key: null,
       value: encodeUtf8("hanging"),
       headers: [],

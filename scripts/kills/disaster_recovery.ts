@@ -1,4 +1,5 @@
 // The procedures of docs/operate/disaster-recovery.md, one after another on one cluster of each layout.
+// The table of remedies runs each procedure alone, on a new cluster.
 //
 // short: scripts/deno run -A scripts/kills/disaster_recovery.ts ensemble
 
@@ -29,24 +30,6 @@ async function grow(site: Site, layout: Layout): Promise<void> {
     await site.kq("topic list _schemas -o json"),
     /"replicationFactor": ?3/,
   );
-}
-
-async function undelete(site: Site): Promise<void> {
-  await site.kq("topic delete orders --yes");
-  match(await site.kq("topic list --deleted"), /orders/);
-  await site.kq("topic undelete orders");
-  await site.verify("undelete a topic");
-
-  await site.createTopic("reused", 3);
-  await site.kq("topic delete reused --yes");
-  await site.kq("topic create reused --replication-factor 3");
-  await site.kq("topic undelete reused --as reused-old");
-  site.topics.push("reused-old");
-  await site.verify("undelete a topic under another name");
-
-  await site.kq(`topic delete reused ${site.topics.pop()} --purge --yes`);
-  strictEqual(await site.kq("topic list --deleted -o name"), "");
-  console.log(`ok: ${site.name}: purge a topic`);
 }
 
 async function recoverMetadata(site: Site, layout: Layout): Promise<void> {
@@ -108,7 +91,6 @@ for (const name of names) {
     for (
       const procedure of [
         grow,
-        undelete,
         recoverMetadata,
         replaceDisk,
         recoverStrayLogs,

@@ -70,16 +70,6 @@ const zooCfg = (scene: DoctorScene, ...lines: string[]) => [
   ),
 ];
 
-/** @returns A function that stops the second broker. */
-async function twoBrokers(scene: DoctorScene, ...keysOfSecond: string[]) {
-  const connect = await scene.coordinator();
-  await scene.broker([connect, "broker.id=1"]);
-  const keys = [connect, "broker.id=2", ...keysOfSecond];
-  const stop = await scene.broker(keys, real, another());
-  await scene.kq("wait cluster --brokers 2 --interval 20ms");
-  return stop;
-}
-
 /** Expects a finding, runs the command that it suggests, and waits for it to disappear. */
 async function fixed(
   scene: DoctorScene,
@@ -128,6 +118,15 @@ async function ofReleases(check: string, releases: string[], names = {}) {
     return rows.map(({ what }) => what).join("\n");
   });
 }
+
+/** The checks that only `core/testing/scenarios/remedies/` triggers. */
+const IN_REMEDIES = [
+  "health",
+  "replication",
+  "throttles",
+  "rebuilt-replicas",
+  "differing-keys",
+];
 
 const BREAKAGES: Record<string, Breakage> = {
   addresses: async (scene, found) => {
@@ -263,19 +262,6 @@ const BREAKAGES: Record<string, Breakage> = {
       /could not check visibility: .*not authorized to describe all topics/,
     );
   },
-  health: async (scene, found) => {
-    const stop = await twoBrokers(scene);
-    await scene.kq("topic create t --replication-factor 2");
-    await scene.kq("wait cluster --healthy");
-    strictEqual(await found(), "");
-    await stop();
-    match(await found(), /broker 2 is offline|under-replicated: t:0/);
-  },
-  replication: async (scene, found) => {
-    await twoBrokers(scene);
-    await scene.kq("topic create t --replication-factor 1");
-    await fixed(scene, found, /topic t has one replica/);
-  },
   "min-insync": async (scene, found) => {
     await scene.broker();
     await scene.kq("topic create t --config min.insync.replicas=2");
@@ -296,13 +282,6 @@ const BREAKAGES: Record<string, Breakage> = {
     await fixed(scene, found, /topic -t allows unclean/);
     match(await found(configured(scene, key)), /allows unclean/);
   },
-  "throttles": async (scene, found) => {
-    await scene.broker([]);
-    await scene.kq(
-      "topic create -c follower.replication.throttled.replicas=0:1 -- -t",
-    );
-    await fixed(scene, found, /topic -t has a replication throttle/);
-  },
   "failure-domains": async (scene, found) => {
     const connect = await scene.coordinator();
     for (const [index, rack] of ["a", "a", "b"].entries()) {
@@ -321,24 +300,6 @@ const BREAKAGES: Record<string, Breakage> = {
       await scene.kq("cluster health"),
       /^healthy.*\nsurvives 1 more node failure .*, 0 rack failures \(limit: close:0\)\nreplicas share a rack: close:0/,
     );
-  },
-  "rebuilt-replicas": async (scene, found) => {
-    await twoBrokers(scene);
-    await scene.kq("topic create t --replica-assignment 1:2");
-    await scene.kq("produce t", "first\n");
-    // The follower learns of the high watermark with the next record.
-    await scene.kq("produce t", "second\n");
-    match(await scene.kq("cluster verify"), /equal/);
-    strictEqual(await found(), "");
-    const path = `${scene.directory}/2/t-0/00000000000000000000.log`;
-    const bytes = Deno.readFileSync(path);
-    bytes[68] ^= 1;
-    Deno.writeFileSync(path, bytes);
-    const { exitCode, stderr } = await scene.run(["cluster", "verify", "t"]);
-    strictEqual(exitCode, 1);
-    match(stderr, /the replica on broker 2 is corrupt at offset 0/);
-    match(await scene.kq("cluster verify t:0 --repair"), /rebuilding/);
-    match(await found(), /^broker 2 has rebuilt 1 bad replica/);
   },
   data: async (scene, found) => {
     Deno.mkdirSync(`${scene.directory}/new/orders-0`, { recursive: true });
@@ -534,12 +495,6 @@ const BREAKAGES: Record<string, Breakage> = {
     );
     match(await of("num.partitions=x"), /server.properties:2 num.partitions/);
   },
-  "differing-keys": async (scene, found) => {
-    await twoBrokers(scene, "num.partitions=6", "broker.rack=b");
-    const text = await found();
-    match(text, /^num.partitions is 1 on broker 1 but 6 on broker 2.*$/);
-    match(await scene.kq(text.split(" kq ")[1]), /6/);
-  },
   versions: async () => {
     strictEqual(await ofReleases("versions", ["2.3", "2.3"]), "");
     match(
@@ -621,7 +576,10 @@ const BREAKAGES: Record<string, Breakage> = {
 
 Deno.test("every check has a test that triggers it, and is named in the manual", () => {
   const names = CHECKS.map(({ name }) => name);
-  deepStrictEqual(Object.keys(BREAKAGES), names);
+  deepStrictEqual(
+    Object.keys(BREAKAGES),
+    names.filter((name) => !IN_REMEDIES.includes(name)),
+  );
   const page = Deno.readTextFileSync(
     new URL("../../../docs/operate/troubleshooting.md", import.meta.url),
   );

@@ -101,7 +101,6 @@ export class CombinedLayout implements Layout {
   }
 
   async runOwnProcedures(): Promise<void> {
-    await this.#replaceTwoDisks();
     await this.#restoreSnapshots();
     await this.#changeAddresses();
     await this.#rotatePassword();
@@ -125,17 +124,6 @@ export class CombinedLayout implements Layout {
     }
     await this.#remove([3, 2]);
     await this.#site.verify("shrink from three nodes to one", 1);
-  }
-
-  async #replaceTwoDisks(): Promise<void> {
-    const site = this.#site;
-    await site.stopNodes([1, 2], "SIGKILL");
-    for (const id of [1, 2]) {
-      Deno.removeSync(site.data(id), { recursive: true });
-      this.start(id);
-    }
-    await site.verify("replace two disks");
-    await this.#untilVoters(THREE);
   }
 
   /** Two nodes go back and form a quorum before the third returns with a newer topic. */

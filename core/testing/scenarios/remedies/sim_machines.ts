@@ -1,0 +1,107 @@
+// Simulated machines `kq1`, `kq2` … that run kq's own commands. They load the certificates and
+// authenticate with SCRAM, but the simulated network does not encrypt.
+
+import crypto from "node:crypto";
+import { commands } from "../../../../commands/mod.ts";
+import type { Host } from "../../../platform/host/host.ts";
+import { run } from "../../../tools/cli/run.ts";
+import { FakeProcess } from "../../fakes/fake_process.ts";
+import { type SimHost, simHost } from "../../sim/host.ts";
+import type { Machines, Server } from "./machines.ts";
+
+const CONFIG_FOLDER = "/etc/kq";
+
+/** Each connection would otherwise hash its SCRAM password again, which doubles a row's CPU time. */
+export function cachePasswordHashes(): Disposable {
+  const { pbkdf2Sync } = crypto;
+  const hashes = new Map<string, ReturnType<typeof pbkdf2Sync>>();
+  crypto.pbkdf2Sync = (...args) => {
+    const key = JSON.stringify(args);
+    if (!hashes.has(key)) hashes.set(key, pbkdf2Sync(...args));
+    return hashes.get(key)!;
+  };
+  return { [Symbol.dispose]: () => void (crypto.pbkdf2Sync = pbkdf2Sync) };
+}
+
+export class SimMachines implements Machines {
+  readonly folder = "/tmp";
+  readonly operator: SimHost;
+  readonly #nodes: readonly SimHost[];
+
+  constructor(seed: number) {
+    this.operator = simHost(seed, {
+      name: "operator",
+      network: { splitProbability: 0 },
+    });
+    const { loop, net } = this.operator;
+    this.#nodes = [1, 2, 3, 4].map((id) =>
+      simHost(seed * 100 + id, {
+        name: this.address(id),
+        loop,
+        net,
+        disk: { directories: [CONFIG_FOLDER, this.dataPath()] },
+      })
+    );
+  }
+
+  get host(): Host {
+    return this.operator.host;
+  }
+
+  node(id: number): SimHost {
+    return this.#nodes[id - 1];
+  }
+
+  /** Moves all wall clocks ahead. */
+  skipTime(durationMs: number): void {
+    for (const { clock } of [this.operator, ...this.#nodes]) {
+      clock.jumpWall(durationMs);
+    }
+  }
+
+  address(id: number): string {
+    return `kq${id}`;
+  }
+
+  install(id: number, folder: string): void {
+    for (const name of this.host.disk.list(folder)) {
+      const bytes = this.operator.disk.readFile(`${folder}/${name}`);
+      this.node(id).disk.writeFile(`${CONFIG_FOLDER}/${name}`, bytes);
+    }
+  }
+
+  hostOf(id: number): Host {
+    return this.node(id).host;
+  }
+
+  configPath(): string {
+    return `${CONFIG_FOLDER}/server.properties`;
+  }
+
+  dataPath(): string {
+    return "/var/lib/kq";
+  }
+
+  start(id: number, words: readonly string[]): Server {
+    const node = this.node(id);
+    const process = new FakeProcess();
+    const ended = Promise.race([
+      run(words, { host: node.host, process, table: commands }),
+      node.crashed,
+    ]);
+    return {
+      output: () => process.stderr,
+      stop: () => (process.signal("SIGTERM"), ended),
+      kill: () => {
+        node.crash("kill");
+        node.restart();
+        return ended;
+      },
+    };
+  }
+
+  resizeDisk(id: number, sizeBytes: number): Promise<void> {
+    this.node(id).disk.capacityBytes = sizeBytes;
+    return Promise.resolve();
+  }
+}

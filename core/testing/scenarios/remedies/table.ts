@@ -1,0 +1,42 @@
+// The table of remedies. Each row causes an incident, follows the remedy that the manual or kq
+// gives, and then checks the service. `table_test.ts` runs the rows on the simulator, and
+// `scripts/checks/remedies` on real processes.
+
+import type { Remedy } from "./remedy.ts";
+import { clientRemedies } from "./rows/clients.ts";
+import { dataRemedies } from "./rows/data.ts";
+import { diskRemedies } from "./rows/disks.ts";
+import { findingRemedies } from "./rows/findings.ts";
+import { nodeRemedies } from "./rows/nodes.ts";
+import { runbookRemedies } from "./rows/runbooks.ts";
+
+export const REMEDIES: readonly Remedy[] = [
+  ...diskRemedies,
+  ...nodeRemedies,
+  ...dataRemedies,
+  ...clientRemedies,
+  ...findingRemedies,
+  ...runbookRemedies,
+];
+
+/** Findings that need Apache Kafka, another release or another ensemble, each with the test of its remedy. */
+export const TESTED_ELSEWHERE:
+  readonly (readonly [finding: string, test: string])[] = [
+    [
+      "adoption_check.ts: kq kraft export",
+      "core/broker/adoption/crash_sweep_test.ts",
+    ],
+    [
+      "adoption_check.ts: kq kraft export",
+      "scripts/conformance/kraft/round_trip.ts",
+    ],
+    [
+      "config_checks.ts: kq cluster restart-order",
+      "scripts/kills/rolling_upgrade.ts",
+    ],
+    [
+      "coordinator_checks.ts: kq coordinator grow",
+      "core/testing/scenarios/ensemble_plans/plans_test.ts",
+    ],
+    ["coordinator_checks.ts: kq zk secure", "core/tools/doctor/checks_test.ts"],
+  ];

@@ -1,0 +1,41 @@
+// The table of remedies on the simulator. The rows of one section share a test, because together
+// they must run every command of that section.
+
+import { deepEqual } from "node:assert/strict";
+import { loadLazyModules } from "../../lazy_modules.ts";
+import { caseCount } from "../../thoroughness.ts";
+import { runRemedy } from "./remedy.ts";
+import { cachePasswordHashes, SimMachines } from "./sim_machines.ts";
+import { commandsOf } from "./sources.ts";
+import { REMEDIES } from "./table.ts";
+
+await loadLazyModules();
+
+const simulated = REMEDIES.filter(({ runsOn }) => runsOn !== "processes");
+
+for (
+  const [title, rows] of Map.groupBy(
+    simulated,
+    (row) => row.sections?.[0] ?? row.name,
+  )
+) {
+  Deno.test(`the remedy works: ${title}`, async () => {
+    using _cache = cachePasswordHashes();
+    const followed: string[] = [];
+    for (let seed = 1; seed <= caseCount(1, 3); seed++) {
+      for (const row of rows) {
+        const machines = new SimMachines(seed);
+        followed.push(
+          ...await machines.operator.run(() => runRemedy(row, machines)),
+        );
+      }
+    }
+    const commands = rows[0].sections === undefined ? [] : commandsOf(title);
+    deepEqual(
+      commands.filter((command) =>
+        !followed.some((line) => line.startsWith(command))
+      ),
+      [],
+    );
+  });
+}

@@ -1,0 +1,112 @@
+// The nodes of a site as processes on loopback, each with a tmpfs as its disk. It needs a mount
+// namespace of its own.
+
+import { fileURLToPath } from "node:url";
+import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import type { Host } from "../../../core/platform/host/host.ts";
+import { freePorts } from "../../../core/testing/free_ports.ts";
+import type {
+  Machines,
+  Server,
+} from "../../../core/testing/scenarios/remedies/machines.ts";
+import { run } from "../../harness/environment/own_network.ts";
+import { kqCommand, KqProcess } from "../../harness/kq_process.ts";
+
+const RUNBOOKS = fileURLToPath(
+  new URL("../../../examples/runbooks", import.meta.url),
+);
+/** Every site uses the same ports, one after another. */
+const PORTS = [1, 2, 3, 4].map(() => freePorts(3));
+
+export class ProcessMachines implements Machines {
+  readonly host: Host = denoHost();
+  readonly folder: string = Deno.makeTempDirSync({ prefix: "kq-remedy-" });
+  readonly #folders = new Map<number, string>();
+  #startCount = 0;
+
+  constructor() {
+    const kq = kqCommand().map((word) => `"${word}"`).join(" ");
+    Deno.mkdirSync(`${this.folder}/bin`);
+    Deno.writeTextFileSync(
+      `${this.folder}/bin/kq`,
+      `#!/bin/sh\nexec ${kq} "$@"\n`,
+      { mode: 0o755 },
+    );
+  }
+
+  address(id: number): string {
+    return `localhost:${PORTS[id - 1]}`;
+  }
+
+  async install(id: number, folder: string): Promise<void> {
+    this.#folders.set(id, folder);
+    Deno.mkdirSync(this.dataPath(id), { recursive: true });
+    await run(
+      "mount",
+      "-t",
+      "tmpfs",
+      "-o",
+      "size=512m",
+      "tmpfs",
+      this.dataPath(id),
+    );
+  }
+
+  hostOf(): Host {
+    return this.host;
+  }
+
+  configPath(id: number): string {
+    return `${this.#folders.get(id)}/server.properties`;
+  }
+
+  dataPath(id: number): string {
+    return `${this.#folders.get(id)}/data`;
+  }
+
+  start(id: number, words: readonly string[]): Server {
+    const log = `${this.folder}/${id}-${this.#startCount++}.log`;
+    const process = new KqProcess(words, { out: `${log}.out`, err: log });
+    return {
+      output: () => Deno.readTextFileSync(log),
+      stop: () => process.end("SIGTERM"),
+      kill: () => process.end("SIGKILL"),
+    };
+  }
+
+  resizeDisk(id: number, sizeBytes: number): Promise<void> {
+    return run(
+      "mount",
+      "-o",
+      `remount,size=${sizeBytes}`,
+      "tmpfs",
+      this.dataPath(id),
+    );
+  }
+
+  async shell(
+    line: string,
+    env: Readonly<Record<string, string>>,
+  ): Promise<string> {
+    const { success, stdout, stderr } = await new Deno.Command("sh", {
+      args: ["-c", line],
+      cwd: this.folder,
+      env: {
+        ...env,
+        PATH: `${this.folder}/bin:${RUNBOOKS}:${Deno.env.get("PATH")}`,
+      },
+      stdin: "null",
+    }).output();
+    const output = decodeUtf8(stderr) + decodeUtf8(stdout);
+    if (!success) throw new Error(`${line}: ${output}`);
+    return output;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const id of this.#folders.keys()) {
+      await run("umount", "--lazy", this.dataPath(id));
+    }
+    Deno.removeSync(this.folder, { recursive: true });
+  }
+}
