@@ -47,10 +47,12 @@ export function sectionText(section: string): string {
   return found;
 }
 
-/** The commands in a section's text and in its shell blocks. */
+/** The commands in a section's text and in its shell blocks, except those that only introduce a symptom. */
 export function commandsOf(section: string): string[] {
   const text = sectionText(section).replace(/```text[^]*?```|<!--.*-->/g, "");
-  return text.match(/(?<=`)kq [^`]+(?=`)|(?<=^ *(\$ )?)kq (?!.*[:.] ).*/gm) ??
+  return text.match(
+    /(?<=`)kq [^`]+(?=`(?! prints))|(?<=^ *(\$ )?)kq (?!.*[:.] ).*/gm,
+  ) ??
     [];
 }
 

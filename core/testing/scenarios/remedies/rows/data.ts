@@ -34,6 +34,23 @@ function corrupt(
   );
 }
 
+interface Folder {
+  readonly node: number;
+  readonly folder: string;
+}
+
+function copyFolder(site: Site, from: Folder, to: Folder): void {
+  const { disk } = site.sim.node(from.node);
+  for (const path of disk.paths()) {
+    if (!path.startsWith(`${from.folder}/`)) continue;
+    site.writeFile(
+      path.replace(from.folder, to.folder),
+      disk.readFile(path),
+      to.node,
+    );
+  }
+}
+
 async function recoverMetadata(site: Site, operator: Operator): Promise<void> {
   const options = {
     node: 1,
@@ -351,7 +368,24 @@ export const dataRemedies: readonly Remedy[] = [
       );
       await site.untilHealthy();
       match(await operator.follows("kq export"), /retention.ms\W+-1/);
-      site.sim.hostOf(Number(id)).disk.removeTree(folder);
+      const node = Number(id);
+      copyFolder(site, { node, folder }, { node: 4, folder: "/copy" });
+      const coordinator = site.sim.start(4, [
+        "coordinator",
+        "start",
+        "--data",
+        "/copy",
+      ]);
+      await site.until(
+        "the coordinator is ready",
+        () => /ready on/.test(coordinator.output()),
+      );
+      match(
+        await operator.follows("kq zk", { add: "ls /brokers/topics", node: 4 }),
+        /orders/,
+      );
+      await coordinator.stop();
+      site.sim.hostOf(node).disk.removeTree(folder);
     },
   },
   {
@@ -378,15 +412,11 @@ export const dataRemedies: readonly Remedy[] = [
       await site.kq("topic create newer");
       await site.produce("newer");
       await site.stop(...THREE);
-      const source = site.sim.node(1).disk;
       for (const node of THREE) {
-        for (
-          const path of source.paths().filter((each) =>
-            each.startsWith("/backup/")
-          )
-        ) {
-          site.writeFile(path, source.readFile(path), node);
-        }
+        copyFolder(site, { node: 1, folder: "/backup" }, {
+          node,
+          folder: "/backup",
+        });
         await operator.follows(/kq coordinator restore .*/, { node });
       }
       await site.start(...THREE);

@@ -120,15 +120,11 @@ export const diskRemedies: readonly Remedy[] = [
         await site.kq("consume clicks --until-end -n 1"),
         `${site.acknowledged.get("clicks")![0]}\n`,
       );
-      const [, offset] =
-        /clicks:0: offset 100 .* --before (\d+) would free 45 MB more/.exec(
-          output,
-        )!;
+      const [larger] =
+        /kq topic purge clicks:0 .*(?= would free 45 MB more, and delete all records)/
+          .exec(output)!;
       site.acknowledged.delete("clicks");
-      match(
-        await operator.follows(PURGE_OLD, { fill: { "@-1h": offset } }),
-        /frees 45 MB/,
-      );
+      match(await operator.follows(larger, { add: "--yes" }), /frees 45 MB/);
       await untilFreed(site, operator);
     },
   },
