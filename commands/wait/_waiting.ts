@@ -5,7 +5,11 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { ClusterUnreachableError } from "../../core/client/client_error.ts";
-import { sleep } from "../../core/platform/host/host.ts";
+import {
+  HostError,
+  type HostErrorKind,
+  sleep,
+} from "../../core/platform/host/host.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 export const waitFlags = {
@@ -24,6 +28,13 @@ export const waitFlags = {
 const FOR_MS = 300_000;
 const INTERVAL_MS = 500;
 const WORD_AFTER_MS = 3000;
+const CONNECTION_FAILURES: readonly HostErrorKind[] = [
+  "refused",
+  "reset",
+  "closed",
+  "timedOut",
+  "unresolved",
+];
 
 /**
  * Polls until the condition holds.
@@ -61,8 +72,10 @@ export async function waitUntil(
         ? reason ?? "the cluster has not responded"
         : found;
     } catch (error) {
-      // Also wait for a cluster that is still starting.
+      // Also wait for a cluster that is still starting, and for a stopped broker that is still registered.
       isFailure = error instanceof ClusterUnreachableError ||
+        (error instanceof HostError &&
+          CONNECTION_FAILURES.includes(error.kind)) ||
         (error instanceof KafkaError && error.retriable);
       if (!isFailure) throw error;
       reason = (error as Error).message;
