@@ -32,6 +32,7 @@ import {
 } from "../../core/tools/reassignment/throttle_configs.ts";
 import { spaceWarnings } from "../../core/tools/reassignment/disk_space.ts";
 import type { Effects } from "../../core/tools/change/effects.ts";
+import type { Placement } from "../../core/tools/reassignment/placement.ts";
 
 export const dryRunFlag = {
   "dry-run": {
@@ -145,6 +146,19 @@ export async function planUndo(
     ], { subjectOf: ({ name }) => cordonOf(name) }),
     await reassignmentUndo(admin, moves, paceOf(flags)),
   ]);
+}
+
+/** Elects these brokers where they are the preferred leader, which an interrupted call has left undone. */
+export async function finishEarlierElections(
+  admin: Admin,
+  { partitions, maintenance }: Placement,
+  ids: readonly number[],
+): Promise<void> {
+  const due = partitions.filter(({ replicas: [first], leader, isr, isFixed }) =>
+    !isFixed && leader !== first && isr.includes(first) &&
+    ids.includes(first) && !maintenance.ids.includes(first)
+  );
+  if (due.length > 0) await admin.electLeaders("preferred", due);
 }
 
 /** Removes the throttles that a detached or interrupted call has left on Apache Kafka. A failure is only a warning. */

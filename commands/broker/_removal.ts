@@ -17,7 +17,11 @@ import {
 import type { Admin } from "../../core/client/admin.ts";
 import type { MovePlan } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
-import { type PlanFlags, previewPlan } from "./_plan.ts";
+import {
+  finishEarlierElections,
+  type PlanFlags,
+  previewPlan,
+} from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
@@ -240,6 +244,7 @@ async function runStep(
     case "move": {
       const isKq = remembersRemovals(facts) ||
         await openBrokers(admin, ids, false, effects);
+      await finishEarlierElections(admin, placement, successors);
       const moved = await moveReplicasOff(context, admin, {
         ids,
         successors,

@@ -22,6 +22,7 @@ function withFourNodes(test: (nodes: Nodes) => Promise<void>): Promise<void> {
     "controller.quorum.voters": "",
     "controller.quorum.bootstrap.servers": "n1:9093,n2:9093,n3:9093",
     "controller.quorum.auto.join.enable": "true",
+    "auto.leader.rebalance.enable": "false",
   }));
 }
 
@@ -103,7 +104,7 @@ Deno.test("remove changes nothing if it would lose records or the quorum", () =>
       const [line, exitCode, reason] of [
         ["remove 4", 3, /without a leader .*single-0.*start broker 4/],
         ["remove 2,3", 3, /majority of the remaining voters/],
-        ["remove 3", 3, /is to have 3 replicas/],
+        ["remove 3", 3, /needs 3 replicas/],
         ["remove 9", 4, /does not exist/],
         ["replace 3 5", 4, /broker 5 is not running/],
         ["replace 3 3", 2, /both include broker 3/],
@@ -134,6 +135,32 @@ Deno.test("remove continues after an interruption, and redirects a move to a nod
     deepEqual(await holders(nodes, "large"), [1, 2, 4]);
     deepEqual(voters(world), [1, 2, 4]);
     equal((await kq("consume large --count")).stdout, "6\n");
+  }));
+
+Deno.test("replace elects the leaders of moves that ended after an interruption", () =>
+  withFourNodes(async ({ world, kq, settled }) => {
+    await kq("topic create wide --partitions 20");
+    await kq("produce wide -z none -k :", {
+      stdin: Array.from(
+        { length: 200 },
+        (_, key) => `${key}:${"x".repeat(20_000)}\n`,
+      ).join(""),
+    });
+    await world.start([5]);
+    await kq("broker replace 3 5 --throttle 50kB/s", {
+      interruptAfterMs: 1500,
+      exitCode: 130,
+    });
+    await sleep(world.host.clock, 120_000);
+    const leaders = async () => [
+      ...new Set(
+        (await settled("wide")).filter(({ replicas }) => replicas[0] === 5)
+          .map(({ leader }) => leader),
+      ),
+    ];
+    ok((await leaders()).some((id) => id !== 5));
+    await kq("broker replace 3 5");
+    deepEqual(await leaders(), [5]);
   }));
 
 for (
@@ -186,6 +213,17 @@ Deno.test("drain starts the move of a partition only when it has a leader", () =
     await world.start([4]);
     match((await draining).stderr, /waiting: partitions without a leader/);
     ok(!(await holders(nodes, "single")).includes(4));
+  }));
+
+Deno.test("wait outlasts the session of a dead broker that is still registered", () =>
+  withBrokers(3, async (world) => {
+    world.kill(1);
+    const { exitCode, stderr } = await runCommand(
+      "wait cluster --healthy --ensemble --for 2m -b b2:9092".split(" "),
+      { host: world.zk.host },
+    );
+    equal(exitCode, 0, stderr);
+    await world.start(1);
   }));
 
 Deno.test("with a coordinator ensemble, replace and remove work on dead brokers", () =>

@@ -9,7 +9,8 @@ shift 2
 
 offline=$(kq topic describe --unavailable -o name)
 [ -z "$offline" ] || { echo "partitions without a leader cannot be moved, in:" $offline >&2; exit 1; }
-kq broker add "$new" --dry-run >/dev/null # fails unless it is running
+# Fails unless NEW is running. The plan that it prints is not the plan of the replacement.
+problem=$(kq broker add "$new" --dry-run 2>&1 >/dev/null) || { status=$?; echo "$problem" >&2; exit $status; }
 if kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null; then
   kq broker replace "$old" "$new" "$@"
 else

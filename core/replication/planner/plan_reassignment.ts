@@ -199,7 +199,7 @@ function cannotFill(
   return new PlanError(
     freeCount > 0
       ? `no broker has enough free space for ${name}, ${sizeBytes} bytes`
-      : `${name} is to have ${wanted} replicas, and there ${
+      : `${name} needs ${wanted} replicas, and there ${
         now.length === 1 ? "is" : "are"
       } only ${few} for them`,
   );

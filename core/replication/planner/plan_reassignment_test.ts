@@ -377,7 +377,7 @@ Deno.test("an impossible plan is rejected with the partition's name", () => {
   rejected(
     [broker(1), broker(2)],
     3,
-    /^t-7 is to have 3 replicas, and there are only 2 brokers for them$/,
+    /^t-7 needs 3 replicas, and there are only 2 brokers for them$/,
   );
   rejected(
     [broker(1), { ...broker(2), spaceBytes: 99 }],

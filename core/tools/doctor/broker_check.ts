@@ -38,10 +38,12 @@ export const idleBrokersCheck: Check = {
         what: `broker ${id} is ${
           isRemoved ? "removed, but still running" : "drained"
         }`,
-        why: `it gets no new replicas, so ${
-          isRemoved ? "stop" : "remove"
-        } it, or use it again`,
-        mend: `kq broker add ${id}`,
+        why: "it gets no new replicas",
+        mend: `${
+          isRemoved
+            ? "stop the node and disable its service"
+            : `kq broker remove ${id} --dry-run`
+        }; or, to use it again, kq broker add ${id}`,
       })),
     ];
   },

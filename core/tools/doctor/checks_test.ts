@@ -569,6 +569,7 @@ const BREAKAGES: Record<string, Breakage> = {
       await kq(/kq (broker remove 3)/.exec(await found(1))![1]);
       await found(0);
       await world.start([3]);
+      match(await found(1), /Fix: stop the node/);
       await kq(/kq (broker add 3)/.exec(await found(1))![1]);
       await found(0);
     }),

@@ -16,7 +16,7 @@ export const topicChecks: readonly Check[] = [{
       what,
       why: "clients fail now, or will after the next broker failure",
       mend:
-        "start offline brokers and check the disks, then kq wait cluster --healthy",
+        "start offline brokers (for a lost machine, see kq broker replace --help) and check the disks, then kq wait cluster --healthy",
     })),
 }, {
   name: "replication",
