@@ -58,6 +58,10 @@ Deno.test("the shells run a command from their arguments", () =>
       )).err,
       "Created /a0000000000\n",
     );
+    match(
+      (await script(host, `${SHELL} version`)).out,
+      /^ZooKeeper CLI version: 3\.8\.4-kq/m,
+    );
     deepEqual(await script(host, `${SHELL} get /a0000000000`), {
       code: 0,
       out:
@@ -98,6 +102,31 @@ Deno.test("the shells continue after an error in standard input, but not after a
     });
     equal(stopped.code, 1);
     match(stopped.err, /connect is not supported[^\n]*\n$/);
+  }));
+
+Deno.test("the shells set, list and delete quotas", () =>
+  withServer(async (host) => {
+    const run = (...lines: string[]) =>
+      script(host, SHELL, { stdin: lines.join("\n") });
+    await run(
+      "create /a",
+      "create /a/b xyz",
+      "create /a/b/c",
+      "setquota -n 4 /a/b",
+      "setquota -N 5 /a/b",
+      "setquota -b 9 /a/b",
+    );
+    match(
+      (await run("delquota -b /a/b", "listquota /a/b")).out,
+      / count=4,bytes=-1=;byteHardLimit=-1;countHardLimit=5\n.* count=2,bytes=3\n$/,
+    );
+    match((await run("setquota -n 1 /a")).err, /has a child \/a\/b /);
+    match((await run("setquota -n 1 /a/b/c")).err, /has a parent \/a\/b /);
+    match(
+      (await script(host, `${SHELL}/a setquota -n 1 /b`)).err,
+      /without a chroot/,
+    );
+    match((await run("delquota /a/b", "ls /zookeeper/quota")).out, /\n\[\]\n$/);
   }));
 
 Deno.test("a link zkServer.sh finds the configuration beside its directory", () =>

@@ -43,7 +43,7 @@ export const PROTOCOL_RELEASE = "3.8.4";
 const PROTOCOL_BUILT = "02/12/2024 22:16 UTC";
 
 /** `3.8.4-kq0.1.0, built on MM/DD/YYYY HH:MM TZ`. */
-export function versionLine({ release }: ServerView): string {
+export function versionLine({ release }: Pick<ServerView, "release">): string {
   // Parsers of this line expect only letters, digits, dots and dashes.
   return `${PROTOCOL_RELEASE}-kq${
     release.replace("+", "-")

@@ -11,7 +11,8 @@ import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
-import { SHELL_COMMANDS, type ShellCall } from "./shell_commands.ts";
+import type { ShellCall } from "./shell_call.ts";
+import { SHELL_COMMANDS } from "./shell_commands.ts";
 import { errorText, eventText, statText } from "./shell_output.ts";
 import { withZooKeeper, type ZkFlags } from "./zk.ts";
 
@@ -19,14 +20,10 @@ import { withZooKeeper, type ZkFlags } from "./zk.ts";
 const UNSUPPORTED = [
   "addWatch",
   "connect",
-  "delquota",
   "history",
-  "listquota",
   "printwatches",
   "redo",
   "removewatches",
-  "setquota",
-  "version",
 ];
 const LINE_LENGTH_MAX = 16 * MIB;
 

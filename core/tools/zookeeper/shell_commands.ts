@@ -6,28 +6,23 @@ import {
   type ClientCreateMode,
   NULL_DATA,
 } from "../../client/zookeeper/operations.ts";
-import type { ZooKeeperClient } from "../../client/zookeeper/zookeeper_client.ts";
+import { versionLine } from "../../ensemble/server/server_view.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
-import type {
-  ZnodeStat,
-  ZnodeWatcher,
-} from "../../platform/coordination/znode_client.ts";
-import { isZkError, ZkError } from "../../platform/wire/zookeeper/errors.ts";
-import type { CommandContext } from "../cli/command.ts";
+import { VERSION } from "../../platform/base/version.ts";
+import type { ZnodeStat } from "../../platform/coordination/znode_client.ts";
+import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { UsageError } from "../cli/usage_error.ts";
+import {
+  ignoreMissing,
+  integer,
+  type ShellCall,
+  subtree,
+  validPath,
+} from "./shell_call.ts";
 import { aclEntryText, listText, statText } from "./shell_output.ts";
-import { checkPath, childOf, IN_FLIGHT_MAX, parseAcl } from "./zk.ts";
-
-/** A parsed command line, and the session that runs it. */
-export interface ShellCall extends Pick<CommandContext, "out" | "note"> {
-  readonly client: ZooKeeperClient;
-  readonly args: readonly string[];
-  /** Without their dash; a switch has the value `""`. */
-  readonly options: Readonly<Partial<Record<string, string>>>;
-  /** Set with `-w`. */
-  readonly watch: ZnodeWatcher | undefined;
-}
+import { deleteQuota, listQuota, setQuota } from "./shell_quotas.ts";
+import { IN_FLIGHT_MAX, parseAcl } from "./zk.ts";
 
 interface ShellCommand {
   /** Also defines the syntax: `[-s]` is a switch, `[-v version]` an option, and a bare word is required. */
@@ -65,6 +60,7 @@ export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       ),
   },
   deleteall: { usage: "path [-b batch size]", run: deleteAll },
+  delquota: { usage: "[-n] [-b] [-N] [-B] path", run: deleteQuota },
   get: { usage: "[-s] [-w] path", run: get },
   getAcl: {
     usage: "[-s] path",
@@ -84,6 +80,7 @@ export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     run: async ({ client, out, args: [prefix] }) =>
       out.line(listText(await client.ephemerals(prefix))),
   },
+  listquota: { usage: "path", run: listQuota },
   ls: { usage: "[-s] [-w] [-R] path", run: list },
   reconfig: {
     usage: "[-s] [-v version] [-members servers] [-add servers] [-remove ids]",
@@ -101,6 +98,10 @@ export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       ),
   },
   setAcl: { usage: "[-s] [-v version] [-R] path acl", run: setAcl },
+  setquota: {
+    usage: "[-n count] [-b bytes] [-N count] [-B bytes] path",
+    run: setQuota,
+  },
   stat: {
     usage: "[-w] path",
     async run({ client, out, args: [path], watch }) {
@@ -115,6 +116,11 @@ export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       await client.sync(validPath(path));
       await out.line("Sync is OK");
     },
+  },
+  version: {
+    usage: "",
+    run: ({ out }) =>
+      out.line(`ZooKeeper CLI version: ${versionLine({ release: VERSION })}`),
   },
   whoami: {
     usage: "",
@@ -224,42 +230,4 @@ async function reconfig(
   await out.bytes(data);
   await out.line("");
   return stat;
-}
-
-/** A path and its descendants in ZooKeeper's order: all children of a znode come before their own. */
-async function* subtree(
-  { client, args: [root], watch }: ShellCall,
-): AsyncGenerator<string> {
-  await client.get(validPath(root), watch);
-  yield root;
-  const parents = [root];
-  while (parents.length > 0) {
-    const parent = parents.pop()!;
-    const found = await client.children(parent, watch).catch(ignoreMissing);
-    const paths = (found?.names ?? []).sort().map((name) =>
-      childOf(parent, name)
-    );
-    yield* paths;
-    for (const path of paths.reverse()) parents.push(path);
-  }
-}
-
-function ignoreMissing(error: unknown): null {
-  if (isZkError(error, "NO_NODE")) return null;
-  throw error;
-}
-
-function validPath(path: string): string {
-  if (!path.startsWith("/")) {
-    throw new UsageError("Path must start with / character");
-  }
-  if (/.\/$/.test(path)) {
-    throw new UsageError("Path must not end with / character");
-  }
-  return checkPath(path);
-}
-
-function integer(text: string): number {
-  if (/^-?\d{1,15}$/.test(text)) return Number(text);
-  throw new UsageError(`expected a whole number, got ${JSON.stringify(text)}`);
 }

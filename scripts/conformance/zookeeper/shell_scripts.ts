@@ -57,6 +57,22 @@ addauth digest bob:secret
 getAcl -s /app/secret
 setAcl -R /app/null auth::cdra
 getAcl /app/null/deep
+setquota -n 10 /absent
+setquota -n 10 /app/null
+listquota /app/null
+setquota -B 1000 /app/null
+setquota -N 20 /app/null
+setquota -b 500 /app/empty
+setquota -n 1 /app
+setquota -n 1 /app/null/deep
+delquota -n /app/null
+listquota /app/null
+delquota /app/null
+delquota /app/null
+listquota /app/null
+ls -R /zookeeper/quota
+delquota /app/empty
+ls /zookeeper/quota
 sync /app
 config
 delete /app
