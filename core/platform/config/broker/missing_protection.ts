@@ -14,6 +14,8 @@ interface MissingProtection {
   readonly instead: string;
   /** The values that request nothing, the recommended one first; `""` is always one. */
   readonly harmless?: readonly string[];
+  /** A value whose protection another setting provides, if that setting is `true`. */
+  readonly provided?: { readonly value: string; readonly by: string };
 }
 
 export type MissingProtections = { readonly [key: string]: MissingProtection };
@@ -105,6 +107,7 @@ export const coordinatorProtections: MissingProtections = {
   "requireClientAuthScheme": {
     instead: "this setting requires authentication in neither ZooKeeper nor " +
       "kq: set sessionRequireClientSASLAuth=true",
+    provided: { value: "sasl", by: "sessionRequireClientSASLAuth" },
   },
   "ssl.authProvider": { instead: NO_PLUGIN, harmless: ["x509"] },
   "ssl.context.supplier.class": { instead: NO_PLUGIN },
@@ -133,7 +136,7 @@ export function rejectMissingProtection(
 ): void {
   const asking = [...texts].flatMap(([key, text]) => {
     const protection = protectionOf(protections, key);
-    return protection === undefined || isHarmless(protection, text)
+    return protection === undefined || isHarmless(protection, text, texts)
       ? []
       : [{ key, ...protection }];
   });
@@ -161,8 +164,15 @@ function protectionOf(
   return found === undefined ? undefined : protections[found];
 }
 
-function isHarmless({ harmless = [] }: MissingProtection, text: string) {
+function isHarmless(
+  { harmless = [], provided }: MissingProtection,
+  text: string,
+  texts: ReadonlyMap<string, string>,
+): boolean {
   const asked = text.trim().toLowerCase();
+  if (asked === provided?.value) {
+    return texts.get(provided.by)?.trim().toLowerCase() === "true";
+  }
   return asked === "" ||
     harmless.some((value) => value.toLowerCase() === asked);
 }

@@ -59,6 +59,8 @@ Deno.test("a coordinator does not start if a setting requests a missing protecti
       "ssl.context.supplier.class=com.example.Keys",
       "authProvider.1=com.example.KerberosProvider",
       "zookeeper.requireClientAuthScheme=sasl",
+      "requireClientAuthScheme=sasl\nsessionRequireClientSASLAuth=false",
+      "requireClientAuthScheme=x509\nsessionRequireClientSASLAuth=true",
       "audit.enable=true",
     ]
   ) {
@@ -67,7 +69,14 @@ Deno.test("a coordinator does not start if a setting requests a missing protecti
       /^ConfigError: f:1 .*: .*kq.*remove the setting/,
     );
   }
-  for (const line of ["sslQuorum=false", "authProvider.1=", "skipACL=yes"]) {
+  for (
+    const line of [
+      "sslQuorum=false",
+      "authProvider.1=",
+      "skipACL=yes",
+      "requireClientAuthScheme=sasl\nsessionRequireClientSASLAuth=true",
+    ]
+  ) {
     equal(coordinator(line).config.tickTime, 2000);
   }
 });
