@@ -56,9 +56,9 @@ Deno.test("an ensemble starts with one command, survives the loss of a server, a
     ]);
     equal(create.exitCode, 0, create.stderr);
 
-    const lock = await Deno.readTextFile(`${folder}/2/.lock`);
-    const pid = Number(/\d+/.exec(lock)?.[0]);
-    Deno.kill(pid, "SIGKILL");
+    const pidOf = async (id: number) =>
+      Number(/\d+/.exec(await Deno.readTextFile(`${folder}/${id}/.lock`))?.[0]);
+    Deno.kill(await pidOf(2), "SIGKILL");
     await first.until(
       /^2: exited with 137; restart it with kq coordinator start \S+\/2\/zoo\.cfg$/m,
     );
@@ -71,8 +71,25 @@ Deno.test("an ensemble starts with one command, survives the loss of a server, a
 
     const again = new RunningKq(argv);
     equal((await again.until(CONNECT))[1], connect, "the same ensemble");
-    await untilServing(connect, 3);
+    const restarted = await untilServing(connect, 3);
+    const { id } = restarted.servers.find(({ mode }: { mode: string }) =>
+      mode === "leader"
+    );
+    const leaderPid = await pidOf(id);
+    Deno.kill(leaderPid, "SIGSTOP");
+    const paused = await runCommand([
+      "coordinator",
+      "status",
+      connect,
+      "--timeout",
+      "2s",
+    ]);
+    Deno.kill(leaderPid, "SIGCONT");
     equal(await again.stop(), 0);
+    match(
+      paused.stderr,
+      /no leader responded; if .* is the leader, writes wait/,
+    );
     const other = await runCommand([
       ...["coordinator", "start", "--ensemble", "5", "--data", folder],
     ]);

@@ -129,9 +129,19 @@ function documentOf(status: EnsembleStatus) {
 }
 
 function summary(
-  { leader, voterCount, servingVoterCount, disagreeing }: EnsembleStatus,
+  { servers, leader, voterCount, servingVoterCount, disagreeing }:
+    EnsembleStatus,
 ): string {
   if (leader?.mode === "standalone") return "one standalone server";
+  const silent = servers.filter(({ mode }) => mode === null).map((
+    { address },
+  ) => serverText(address));
+  if (leader === null && silent.length > 0) {
+    // Followers report their mode until syncLimit has passed without their leader.
+    return `the followers report a quorum, but no leader responded; if ${
+      silent.join(" or ")
+    } is the leader, writes wait until a new leader is elected`;
+  }
   const led = leader === null
     ? "the leader was not queried"
     : `led by ${serverText(leader.address)}`;
