@@ -307,6 +307,15 @@ Deno.test("kq --help fits one screen, and other tools' spellings get a hint", as
     /that is kq offset reset here/,
   );
   match((await runCommand(["topic", "list", "--json"])).stderr, /use -o json/);
+  for (
+    const [line, hint] of [
+      ["-b localhost -P -t t", /that is kq produce here/],
+      ["topic alter-config t", /\(kq topic alter --help\)/],
+      ["acl add a read,write --topic t", /each operation as its own argument/],
+      ["consume t -e -q", /use --until-end/],
+      ["consume t -f %s", /in kcat, is %v/],
+    ] as const
+  ) match((await runCommand(line.split(" "))).stderr, hint);
 });
 
 test(

@@ -105,8 +105,11 @@ export function operationOf(
   const operation = findWord(operations, text);
   if (operation === undefined) {
     const names = Object.keys(operations).map(inWords);
+    const hint = text.includes(",")
+      ? ": pass each operation as its own argument"
+      : didYouMean(text, names);
     throw new UsageError(
-      `unknown operation ${JSON.stringify(text)}${didYouMean(text, names)}; ` +
+      `unknown operation ${JSON.stringify(text)}${hint}; ` +
         `valid operations: ${names.join(", ")}`,
     );
   }

@@ -142,7 +142,7 @@ async function showTable(
       `kq: unknown command ${
         JSON.stringify(typed)
       }: that is kq ${wanted} here ` +
-        `(kq ${wanted} --help)`,
+        `(kq ${wanted.split(" -")[0]} --help)`,
     );
     return ExitCode.USAGE;
   }

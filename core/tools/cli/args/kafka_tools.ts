@@ -70,8 +70,12 @@ const ACTIONS: {
   },
 };
 
-/** Commands by their rpk and kcl spellings. */
+/** Commands by their kcat, rpk and kcl spellings. */
 const SPELLINGS: { readonly [words: string]: string } = {
+  "-C": "consume",
+  "-G": "consume --group",
+  "-L": "topic describe",
+  "-P": "produce",
   "acl create": "acl add",
   "acl delete": "acl remove",
   "acl describe": "acl list",

@@ -115,7 +115,9 @@ function takeValue(
     Object.entries(rows).find(([long, row]) =>
       flagNames(long, row).includes(flag)
     )?.[1];
-  if (owner(name) === undefined) return text;
+  // The user of another tool may follow its switch with a flag that kq lacks: `-e -q`.
+  const isForeign = owner(shown)?.hint !== undefined && /^-[a-z]$/i.test(text);
+  if (owner(name) === undefined && !isForeign) return text;
   const joined = shown.startsWith("--") ? `${shown}=${text}` : shown + text;
   throw new UsageError(
     `${shown} needs a value, but the flag ${name} follows it; if that is the value, write ${joined}${

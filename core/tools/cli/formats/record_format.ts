@@ -131,7 +131,10 @@ class FormatParser {
       ? IN_HEADERS.includes(letter)
       : letter === "h" || letter in BYTES_FIELDS || letter in NUMBER_FIELDS;
     if (letter === "" || !known) {
-      this.#reject(`%${letter} is not a known placeholder`);
+      const hint = letter === "s"
+        ? "; the value, which is %s in kcat, is %v"
+        : "";
+      this.#reject(`%${letter} is not a known placeholder${hint}`);
     }
     this.#position += 2;
     if (letter === "h") return this.#headers();
