@@ -265,7 +265,7 @@ export class LocalTask {
         ),
       ),
     );
-    if (this.engine.emitted().has(MetadataKey.hasOutput)) {
+    if (reported.some(({ emitted }) => emitted.has(MetadataKey.hasOutput))) {
       this.#filterTime?.noteOutput();
     }
     if (!this.role.hasWatermark) this.engine.restoreWatermark(Infinity);
