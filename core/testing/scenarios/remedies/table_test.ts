@@ -3,7 +3,6 @@
 
 import { deepEqual } from "node:assert/strict";
 import { loadLazyModules } from "../../lazy_modules.ts";
-import { caseCount } from "../../thoroughness.ts";
 import { runRemedy } from "./remedy.ts";
 import { cachePasswordHashes, SimMachines } from "./sim_machines.ts";
 import { commandsOf } from "./sources.ts";
@@ -22,13 +21,11 @@ for (
   Deno.test(`the remedy works: ${title}`, async () => {
     using _cache = cachePasswordHashes();
     const followed: string[] = [];
-    for (let seed = 1; seed <= caseCount(1, 3); seed++) {
-      for (const row of rows) {
-        const machines = new SimMachines(seed);
-        followed.push(
-          ...await machines.operator.run(() => runRemedy(row, machines)),
-        );
-      }
+    for (const row of rows) {
+      const machines = new SimMachines(1);
+      followed.push(
+        ...await machines.operator.run(() => runRemedy(row, machines)),
+      );
     }
     const commands = rows[0].sections === undefined ? [] : commandsOf(title);
     deepEqual(

@@ -87,7 +87,7 @@ export const clientRemedies: readonly Remedy[] = [
       const mistakes = [
         ["SASL_SSL", "SASL_PLAINTEXT", /expects TLS/],
         ["site/ca.crt", "other/ca.crt", /\bCA\b/],
-        [/password=".*"/, 'password="wrong"', /Invalid username or password/],
+        [/password=".*"/, 'password="wrong"', /due to invalid credentials/],
       ] as const;
       for (const [right, wrong, error] of mistakes) {
         site.writeFile(path, correct.replace(right, wrong));

@@ -257,7 +257,10 @@ export const findingRemedies: readonly Remedy[] = [
       const FILE = `${folderOf(config)}/tls.crt`;
       await site.stop(1);
       const sign =
-        `openssl x509 -in ${FILE} -CA site/ca/ca.crt -CAkey site/ca/ca.key -set_serial 1 -days 100 -sha1 -out weak.crt`;
+        `openssl x509 -in ${FILE} -signkey ${
+          folderOf(config)
+        }/tls.key -x509toreq -copy_extensions copy | ` +
+        "openssl x509 -req -copy_extensions copy -CA site/ca/ca.crt -CAkey site/ca/ca.key -set_serial 1 -days 100 -sha1 -out weak.crt";
       await site.machines.shell!(`${sign} && mv weak.crt ${FILE}`, {});
       const [command] = await operator.sees(
         `kq doctor ${config} --only certificates`,
