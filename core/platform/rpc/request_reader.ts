@@ -11,6 +11,7 @@
 // for slow requests, and keeps only the bytes that have arrived while it waits for that.
 
 import { assert } from "../base/assert.ts";
+import { MIB } from "../base/units.ts";
 import type { BlockingTransfer } from "./connection_timeouts.ts";
 import {
   type Frame,
@@ -26,7 +27,7 @@ import {
 import type { RequestSource } from "./server_request.ts";
 import type { ServerShared } from "./server_shared.ts";
 
-/** A link is slow if a frame takes longer than this to arrive. */
+/** A link is slow if a frame, or each MiB of a larger one, takes longer than this to arrive. */
 const SLOW_MS = 250;
 /** One gap between two reads counts for no more, because it may be a pause of either process. */
 const GAP_MAX_MS = 100;
@@ -54,6 +55,7 @@ export class RequestReader {
   #beganMs = 0;
   /** The time that the current frame has spent on the link. */
   #transferMs = 0;
+  #transferBytes = 0;
 
   constructor(shared: ServerShared, source: ReaderSource, mustLogIn: boolean) {
     const { limits, memory } = this.#shared = shared;
@@ -98,7 +100,8 @@ export class RequestReader {
     this.#shared.counts.bytesReceived += sizeBytes;
     if (this.#state === "receiving") {
       this.#transferMs += Math.min(this.#silentMs(nowMs), GAP_MAX_MS);
-      if (this.#transferMs > SLOW_MS) this.#link = "slow";
+      this.#transferBytes += sizeBytes;
+      if (this.#isFrameSlow) this.#link = "slow";
     }
     this.receivedMs = nowMs;
   }
@@ -109,13 +112,13 @@ export class RequestReader {
     const frame = this.frames.next();
     if (frame === null) return null;
     const { length } = frame.bytes;
-    if (length > IDLE_BYTES && this.#transferMs <= SLOW_MS) {
+    if (length > IDLE_BYTES && !this.#isFrameSlow) {
       // A small frame arrives quickly on any link.
       if (length > SMALL_BYTES) this.#link = "fast";
       else if (this.#link === "slow") this.#link = "unknown";
     }
     this.#state = "betweenFrames";
-    this.#transferMs = 0;
+    this.#transferMs = this.#transferBytes = 0;
     return frame;
   }
 
@@ -164,6 +167,10 @@ export class RequestReader {
     assert(this.memoryWait === null, "A reader is closed during its wait");
     this.#state = "closed";
     this.frames.close();
+  }
+
+  get #isFrameSlow(): boolean {
+    return this.#transferMs > SLOW_MS * Math.max(1, this.#transferBytes / MIB);
   }
 
   #silentMs(nowMs: number): number {

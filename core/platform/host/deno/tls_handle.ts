@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 
 /** The encrypted side, which Deno keeps reading whether the socket is paused or not. */
 export interface Wire {
+  fdForIpc?(): number;
   readStart(): void;
   readStop(): void;
   useUserBuffer?(buffer: Uint8Array): void;
@@ -32,9 +33,9 @@ export function shownChain(socket: Socket): readonly Uint8Array[] {
   return handleOf(socket)?.getPeerCertificateChain?.()?.certificates ?? [];
 }
 
-/** A duplicate descriptor of a plain socket, which the caller owns; `null` if none is available. */
+/** A duplicate descriptor of a socket, which the caller owns; `null` if none is available. */
 export function duplicateDescriptor(socket: Socket): number | null {
-  const descriptor = handleOf(socket)?.fdForIpc?.() ?? -1;
+  const descriptor = (wireOf(socket) ?? handleOf(socket))?.fdForIpc?.() ?? -1;
   return descriptor < 0 ? null : descriptor;
 }
 
@@ -79,7 +80,7 @@ export function missingTlsHandles(socket: Socket): string[] {
       "certificate chains cannot be read, so TLS peers with a certificate are rejected",
     );
   }
-  if (typeof (wireOf(socket) as TlsHandle)?.fdForIpc !== "function") {
+  if (typeof wireOf(socket)?.fdForIpc !== "function") {
     missing.push("sockets cannot change threads, so TLS uses only one core");
   }
   return missing;

@@ -103,3 +103,40 @@ for (const side of [0, 1]) {
     await rejects(writing, HostError);
   });
 }
+
+test(
+  "a TLS connection of the main thread sends file ranges, but none that was truncated",
+  async (client, server) => {
+    const path = await Deno.makeTempFile();
+    using _ = { [Symbol.dispose]: () => Deno.removeSync(path) };
+    const content = randomBytes(MIB), head = randomBytes(300_000);
+    await Deno.writeFile(path, content);
+    const origin = { currentPath: path, isTruncated: false, readFailed() {} };
+    const range = {
+      path: `${path}.before-rename`,
+      position: 7,
+      sizeBytes: MIB - 7,
+      origin,
+    };
+    const expected = Buffer.concat([
+      head,
+      content.subarray(7),
+      content.subarray(7),
+      head,
+    ]);
+    const received = Buffer.alloc(expected.length);
+    const sending = server.writePieces!([head, range, range, head]);
+    for (let at = 0; at < received.length;) {
+      at += (await client.read(received.subarray(at)))!;
+    }
+    await sending;
+    ok(received.equals(expected));
+    await rejects(
+      server.writePieces!([{ ...range, position: MIB }]),
+      /ends too early/,
+    );
+    const truncated = server.writePieces!([range]);
+    origin.isTruncated = true;
+    await rejects(truncated, /truncated meanwhile/);
+  },
+);

@@ -70,6 +70,11 @@ export class NodeConnection implements Connection {
     });
   }
 
+  /** Whether the source of a write that is not split may be reused as soon as `write` returns. */
+  protected get copiesAtOnce(): boolean {
+    return this.#stream !== null;
+  }
+
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
     this.#ahead.tune();

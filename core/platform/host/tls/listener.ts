@@ -6,7 +6,8 @@
 
 import type { Server, Socket } from "node:net";
 import type { Address, Connection, Listener } from "../host.ts";
-import { NodeConnection, peerOf } from "../node/connection.ts";
+import { peerOf } from "../node/connection.ts";
+import { AcceptedConnection } from "./accepted_connection.ts";
 import { namesItsHost } from "./client_host_name.ts";
 import { startHandshake } from "./handshake.ts";
 import type { TlsThreadPool } from "./threads/pool.ts";
@@ -102,7 +103,7 @@ class Arrival {
     else {
       startHandshake(socket, tls, {
         ready: (stream, certificate) =>
-          void this.#secured(new NodeConnection(stream, certificate)),
+          void this.#secured(new AcceptedConnection(stream, certificate)),
         failed,
       });
     }

@@ -17,6 +17,7 @@ import { denoHost } from "../../deno_host.ts";
 import { noteFileChange } from "../../file_changes.ts";
 import type { Connection } from "../../host.ts";
 import { linux } from "../../linux/libc.ts";
+import { AcceptedConnection } from "../accepted_connection.ts";
 import { listenTls } from "../listener.ts";
 import { type PoolOptions, TlsThreadPool } from "./pool.ts";
 import { socketBuffers } from "../../node/socket_buffers.ts";
@@ -278,5 +279,5 @@ test("if a thread cannot start, its socket is closed and TLS runs on the main th
   match(side.lines[0], /^A TLS thread did not start/);
   equal(side.lines[1], "its TLS thread failed");
   const { served } = await side.connect();
-  equal(served.writePieces, undefined);
+  ok(served instanceof AcceptedConnection);
 });

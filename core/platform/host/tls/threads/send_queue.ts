@@ -12,8 +12,8 @@ import type { TlsStream } from "../../deno/tls_stream.ts";
 import { freeBuffer } from "../../../base/free_buffer.ts";
 import { systemHost } from "../../system_host.ts";
 import { failureOf, SEND_WINDOW_BYTES, ToMain, toPayload } from "./messages.ts";
-import { RangeReader } from "./range_reader.ts";
-import { SendTurns } from "./send_turns.ts";
+import { RangeReader } from "../range_reader.ts";
+import { SendTurns } from "../send_turns.ts";
 import { NARROW_BYTES, socketBuffers } from "../../node/socket_buffers.ts";
 
 /** What a socket needs from its thread. */

@@ -1,15 +1,15 @@
-// Reads one file range on a TLS thread, while the main thread may rename, truncate or
+// Reads one file range for a TLS socket, while the main thread may rename, truncate or
 // delete the file. An open or a read counts only if no log file has changed since the main
 // thread verified the range; see core/platform/host/file_changes.ts.
 
-import type { FileRange } from "../../../base/file_range.ts";
-import { lastError, linux, openDescriptor } from "../../linux/libc.ts";
-import { loadIfCold } from "../../linux/send_file.ts";
+import type { FileRange } from "../../base/file_range.ts";
+import { lastError, linux, openDescriptor } from "../linux/libc.ts";
+import { loadIfCold } from "../linux/send_file.ts";
 
 export class RangeReader {
   /** What is left to read. */
   readonly #rest: { -readonly [Key in keyof FileRange]: FileRange[Key] };
-  readonly #fileChangeCount: Int32Array<SharedArrayBuffer>;
+  readonly #fileChangeCount: Int32Array;
   #verifiedAtCount: number;
   #isDeleted = false;
   #file = -1;
@@ -19,7 +19,7 @@ export class RangeReader {
   constructor(
     range: FileRange,
     verifiedAtCount: number,
-    fileChangeCount: Int32Array<SharedArrayBuffer>,
+    fileChangeCount: Int32Array,
   ) {
     this.#rest = { ...range };
     this.#verifiedAtCount = verifiedAtCount;

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
-import { TURN_MS } from "../../turns.ts";
+import { TURN_MS } from "../turns.ts";
 import { SendTurns } from "./send_turns.ts";
 
 Deno.test("a round sends for one turn, and the senders that are left go first in the next", () => {

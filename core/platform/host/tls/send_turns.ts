@@ -1,11 +1,11 @@
-// Turns for the large writes of one TLS thread.
+// Turns for the large TLS writes of one thread.
 //
 // With `Turn`, every socket would send a block in each round of the event loop. With a
 // thousand consumers, that round takes long, and a small request needs several. Here a round
 // sends for TURN_MS, and the sockets that are left go first in the next one.
 
-import type { Clock } from "../../host.ts";
-import { TURN_MS } from "../../turns.ts";
+import type { Clock } from "../host.ts";
+import { TURN_MS } from "../turns.ts";
 
 export class SendTurns {
   readonly #clock: Pick<Clock, "afterOthers">;
