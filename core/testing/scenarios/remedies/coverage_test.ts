@@ -1,6 +1,6 @@
 // Every documented incident has a row in the table of remedies.
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import {
   findingsWithCommands,
   incidentSections,
@@ -27,5 +27,10 @@ Deno.test("every finding of health and doctor that prints a command has a row", 
     ...REMEDIES.flatMap(({ findings = [] }) => findings),
     ...TESTED_ELSEWHERE.map(([finding]) => finding),
   ];
-  deepEqual(covered.sort(), findingsWithCommands().sort());
+  const withoutRow = findingsWithCommands();
+  for (const finding of covered) {
+    ok(withoutRow.includes(finding), `kq no longer prints ${finding}`);
+    withoutRow.splice(withoutRow.indexOf(finding), 1);
+  }
+  deepEqual(withoutRow, []);
 });

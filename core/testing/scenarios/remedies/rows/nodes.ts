@@ -140,7 +140,31 @@ export const nodeRemedies: readonly Remedy[] = [
     },
   },
   {
-    name: "a running broker is drained",
+    name: "a running broker is drained: remove it",
+    findings: ["broker_check.ts: kq broker remove"],
+    run: async (site, operator) => {
+      await site.addNode(4);
+      await site.kq("broker drain 3");
+      await operator.sees(IDLE, /broker 3 is drained/);
+      await operator.follows("kq broker remove 3 --dry-run");
+      await site.kq("broker remove 3");
+      await operator.sees(IDLE, /broker 3 is removed, but still running/);
+      await site.stop(3);
+      site.brokers.delete(3);
+    },
+  },
+  {
+    name: "a node is dead: follow doctor",
+    findings: ["topic_checks.ts: kq broker replace"],
+    run: async (site, operator) => {
+      await loseNode(site, operator);
+      await operator.sees("kq doctor --only health", /for a lost machine/);
+      await operator.follows("kq broker replace --help");
+      await operator.follows(/kq broker replace 3 4(?!.*--dry-run).*/);
+    },
+  },
+  {
+    name: "a running broker is drained: use it again",
     findings: ["broker_check.ts: kq broker add"],
     run: async (site, operator) => {
       await site.addNode(4);
