@@ -129,6 +129,19 @@ test("offsets and internal topics of a running application change only with --li
   deepEqual([state, lag], ["Empty", 3]);
 });
 
+test("a reset names each host once, and then the steps that are left", async ({ a }) => {
+  await start(a);
+  await send(a, streamsJoin("n"));
+  match((await a.attempt("streams reset g")).stderr, /active on [^,]+: stop/);
+  const { stderr } = await a.attempt("streams reset g --execute --live");
+  match(stderr, /delete the folder g in each instance's state\.dir/);
+  match(stderr, /export the offsets, delete the group and import/);
+});
+
+test("Kafka's script for streams groups is mapped to a command", async ({ a }) => {
+  match((await a.attempt("kafka-streams-groups.sh --describe")).stderr, /kq group describe/);
+});
+
 test("the remedy for a changed topology keeps the offsets and the settings", async ({ a }) => {
   await a.kq("config set group g streams.num.standby.replicas=1");
   await start(a);

@@ -40,8 +40,11 @@ export default command({
   details: `
     Resets an application: its group's offsets go to the start of the input topics, and its internal
     topics (changelog and repartition) are deleted. Shows the new offsets, and changes nothing
-    without --execute. Stop all instances first; they detect that their local state is stale and
-    rebuild it.`,
+    without --execute. Stop all instances first.
+
+    An application that uses kq's library discards its stale local state by itself. For a Java
+    application, also delete the folder APP in each instance's state.dir, or call
+    KafkaStreams.cleanUp(). Otherwise it continues with its old state, and counts records twice.`,
   args: [{ name: "APP", doc: "The application id", flag: "application-id" }],
   flags: {
     "input-topics": {
@@ -115,7 +118,8 @@ export default command({
       }
       if (streamsGroup !== null) {
         context.note(
-          `note: the streams group keeps its topology; before you start a changed topology, run kq group delete ${application}`,
+          "note: the streams group keeps its topology; to change the topology after the reset, " +
+"export the offsets, delete the group and import the offsets",
         );
       }
       const plan = (partitions: TopicPartition[], to: OffsetTarget) =>
@@ -148,7 +152,12 @@ export default command({
       if (code !== 0 || own.length === 0) {
         return code;
       }
-      if (flags.execute) return await deleteAll(context, admin, own);
+      if (flags.execute) {
+        context.note(
+          `note: for a Java application, also delete the folder ${application} in each instance's state.dir, or it keeps its old state`,
+        );
+        return await deleteAll(context, admin, own);
+      }
       noteDryRun(context, `also delete ${own.join(", ")}`);
       return ExitCode.DONE;
     });
@@ -165,11 +174,10 @@ function rejectRunning(
   members: readonly { readonly host: string }[],
 ): void {
   if (members.length === 0) return;
+  const hosts = [...new Set(members.map(({ host }) => host))].join(", ");
   throw new ExitError(
     ExitCode.FAILED,
-    `${application} is active on ` +
-      `${members.map(({ host }) => host).join(", ")}: stop its instances, or ` +
-      "use --live",
+    `${application} is active on ${hosts}: stop its instances, or use --live`,
   );
 }
 

@@ -217,10 +217,9 @@ export class SaslListeners {
     const key = jaasKey(listener, "GSSAPI");
     if (options === null) {
       throw new ConfigError(
-        `sasl.enabled.mechanisms: listener ${listener} enables GSSAPI (Kerberos), the default, but has no keytab; ` +
-          `configure ${KERBEROS_MODULE} in ${key}, or enable another mechanism instead, such as ${
-            SERVED[0]
-          }`,
+        `sasl.enabled.mechanisms: listener ${listener} enables GSSAPI (Kerberos), but has no keytab; ` +
+          `configure ${KERBEROS_MODULE} in ${key}, or select other mechanisms, as in ` +
+`listener.name.${listener.toLowerCase()}.sasl.enabled.mechanisms=${SERVED[0]} (the default is GSSAPI)`,
         { key: "sasl.enabled.mechanisms" },
       );
     }

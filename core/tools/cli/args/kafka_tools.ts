@@ -24,6 +24,7 @@ const TOOLS: { readonly [tool: string]: string } = {
   "kafka-server-start": "broker start",
   "kafka-share-groups": "group",
   "kafka-streams-application-reset": "streams reset",
+  "kafka-streams-groups": "group",
   "kafka-topics": "topic",
   "kafka-transactions": "txn",
   "zkCli": "zk",
