@@ -64,7 +64,10 @@ Deno.test("certificates from kq certs create identify principals for authorizati
       const written = await broker.kq(["produce", "orders", ...as("bob")], {
         stdin: "x\n",
       });
-      match(written.stderr, /Cannot get a producer id: No permission/);
+      match(
+        written.stderr,
+        /Cannot get a producer id: No permission.*Write on the topic/,
+      );
       const nobody = await create("prices", [
         ...["-X", "security.protocol=SSL"],
         ...["-X", `ssl.truststore.location=${certs}/ca.crt`],

@@ -139,7 +139,10 @@ test("a reset names each host once, and then the steps that are left", async ({ 
 });
 
 test("Kafka's script for streams groups is mapped to a command", async ({ a }) => {
-  match((await a.attempt("kafka-streams-groups.sh --describe")).stderr, /kq group describe/);
+  match(
+    (await a.attempt("kafka-streams-groups.sh --describe")).stderr,
+    /kq group describe/,
+  );
 });
 
 test("the remedy for a changed topology keeps the offsets and the settings", async ({ a }) => {

@@ -28,6 +28,8 @@ import {
   recordBytesMaxOf,
 } from "../../core/tools/records/bulk_producer.ts";
 import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
+import { hasName } from "../../core/tools/inventory/read_errors.ts";
+import { hiddenTopicError } from "../../core/tools/topics/topic_partitions.ts";
 import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
 import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
 
@@ -330,7 +332,11 @@ async function openTopic(
       deadlineMs: cluster.deadline(timeoutMs),
     })
     : null;
-  const { length } = await producer.partitionsFor(topic);
+  const { length } = await producer.partitionsFor(topic).catch((error) => {
+    throw hasName(error, "TOPIC_AUTHORIZATION_FAILED")
+      ? hiddenTopicError(topic)
+      : error;
+  });
   if (before?.topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
     context.note(
       `note: topic ${topic} did not exist, and was created with ${length} partition${

@@ -119,7 +119,7 @@ export default command({
       if (streamsGroup !== null) {
         context.note(
           "note: the streams group keeps its topology; to change the topology after the reset, " +
-"export the offsets, delete the group and import the offsets",
+            "export the offsets, delete the group and import the offsets",
         );
       }
       const plan = (partitions: TopicPartition[], to: OffsetTarget) =>

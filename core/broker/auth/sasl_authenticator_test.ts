@@ -406,7 +406,10 @@ Deno.test("unsecured tokens cause a warning, and with security.strict stop the s
 
 Deno.test("a listener with unusable SASL settings stops the start, and the error names the setting", async () => {
   const cases: [{ readonly [key: string]: string }, RegExp][] = [
-    [{ "sasl.enabled.mechanisms": "GSSAPI" }, /CLIENTS enables GSSAPI.*listener\.name\.clients\.sasl\.enabled\.mechanisms=SCRAM/],
+    [
+      { "sasl.enabled.mechanisms": "GSSAPI" },
+      /CLIENTS enables GSSAPI.*listener\.name\.clients\.sasl\.enabled\.mechanisms=SCRAM/,
+    ],
     [
       { "sasl.enabled.mechanisms": "OAUTHBEARER" },
       /location of the token signing keys/,

@@ -219,7 +219,9 @@ export class SaslListeners {
       throw new ConfigError(
         `sasl.enabled.mechanisms: listener ${listener} enables GSSAPI (Kerberos), but has no keytab; ` +
           `configure ${KERBEROS_MODULE} in ${key}, or select other mechanisms, as in ` +
-`listener.name.${listener.toLowerCase()}.sasl.enabled.mechanisms=${SERVED[0]} (the default is GSSAPI)`,
+          `listener.name.${listener.toLowerCase()}.sasl.enabled.mechanisms=${
+            SERVED[0]
+          } (the default is GSSAPI)`,
         { key: "sasl.enabled.mechanisms" },
       );
     }

@@ -12,7 +12,7 @@
 // Source: KIP-98, KIP-360.
 
 import { exchange } from "../../platform/rpc/exchange.ts";
-import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   initProducerIdRequest,
   initProducerIdResponse,
@@ -137,8 +137,9 @@ export class ProducerIdentity implements Numbering {
         }, { deadlineMs });
         const error = errorOfCode(
           response.errorCode,
-          response.errorCode === 0 ? null : "Cannot get a producer id: " +
-            KafkaError.ofCode(response.errorCode).message,
+          response.errorCode === 0
+            ? null
+            : `Cannot get a producer id: ${reasonOf(response.errorCode)}`,
         );
         if (error !== null) throw error;
         this.#id = response.producerId;
@@ -157,4 +158,11 @@ export class ProducerIdentity implements Numbering {
       }
     }
   }
+}
+
+/** Brokers deny a user who may not write to any topic with an error about the cluster. */
+function reasonOf(code: number): string {
+  return code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+    ? "No permission: this user needs Write on the topic, and before Kafka 2.8 also IdempotentWrite on the cluster"
+    : KafkaError.ofCode(code).message;
 }

@@ -29,10 +29,7 @@ export async function partitionsOf(
       );
     }
     if (error?.errorName === "TOPIC_AUTHORIZATION_FAILED") {
-      throw new KafkaError(
-        error.errorName,
-        `No permission to describe topic ${name}; check the name and the ACLs`,
-      );
+      throw hiddenTopicError(name);
     }
     if (error !== null) throw error;
     counts.set(name, partitions.length);
@@ -58,4 +55,12 @@ export async function partitionsOf(
 /** A partition as a command line names it: `orders:2`. */
 export function partitionLabel({ topic, partition }: TopicPartition): string {
   return `${topic}:${partition}`;
+}
+
+/** The error for a topic that the user may not describe, whether or not it exists. */
+export function hiddenTopicError(topic: string): KafkaError {
+  return new KafkaError(
+    "TOPIC_AUTHORIZATION_FAILED",
+    `No permission to describe topic ${topic}; check the name and the ACLs`,
+  );
 }

@@ -26,8 +26,8 @@ export async function scene(shell: Shell): Promise<void> {
   await shell.broker([
     "group.streams.initial.rebalance.delay.ms=0",
     "group.streams.assignment.interval.ms=0",
-"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-"super.users=User:ANONYMOUS",
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users=User:ANONYMOUS",
   ]);
   const send = async (
     requests: StreamsGroupHeartbeatRequest[],

@@ -109,6 +109,10 @@ export const clientRemedies: readonly Remedy[] = [
         `kq consume orders --group billing --until-end ${user}`,
         /No permission to describe topic orders/,
       );
+      await operator.sees(
+        `kq produce orders ${user}`,
+        /No permission to describe topic orders/,
+      );
       await operator.follows("kq acl check billing read --topic orders", {
         exitCode: 3,
       });
