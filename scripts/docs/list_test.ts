@@ -25,6 +25,7 @@ Deno.test("describeScript() reads a script's own header", () => {
 Deno.test("every kill run and benchmark documents how to run a short form of it", () => {
   // These are processes that other scripts start.
   const parts = [
+    "kills/remedies/main.ts",
     "kills/transactions/copier.ts",
     "benchmarks/loads/burst_neighbor.ts",
   ];

@@ -1,10 +1,9 @@
 // Rows of the table of releases: a cluster as a whole, which has one broker here.
 
+import { ExitCode } from "../../../core/tools/cli/exit_code.ts";
 import { deepStrictEqual, match } from "node:assert/strict";
 import { CommandError } from "./release_commands.ts";
 import type { ReleaseRow } from "./release_rows.ts";
-
-const REFUSED = 3;
 
 export const clusterRows: readonly ReleaseRow[] = [
   {
@@ -18,7 +17,7 @@ export const clusterRows: readonly ReleaseRow[] = [
     feature: "cluster restart-order",
     run: async (scene) => {
       const args = ["cluster", "restart-order", "-o", "name"];
-      match((await scene.ending(REFUSED, args)).out, /^1$/m);
+      match((await scene.ending(ExitCode.REFUSED, args)).out, /^1$/m);
     },
   },
   {
@@ -32,16 +31,19 @@ export const clusterRows: readonly ReleaseRow[] = [
     },
   },
   {
-    feature: "broker add; drain",
+    feature: "broker add; drain; remove; replace",
     since: "2.4",
     run: async (scene) => {
       const add = ["broker", "add", "1", "--dry-run"];
       deepStrictEqual(await scene.json(add), []);
-      const drain = ["broker", "drain", "1"];
-      const said = await scene.ending(REFUSED, drain);
-      if (!said.err.includes("start another broker first")) {
-        throw new CommandError(drain, said);
+      for (const verb of ["drain", "remove"]) {
+        const words = ["broker", verb, "1"];
+        const said = await scene.ending(ExitCode.REFUSED, words);
+        if (!said.err.includes("start another broker first")) {
+          throw new CommandError(words, said);
+        }
       }
+      await scene.ending(ExitCode.NOT_FOUND, ["broker", "replace", "1", "2"]);
     },
   },
 ];
