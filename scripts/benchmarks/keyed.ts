@@ -11,7 +11,7 @@
 //   KQ_BENCH_ROUNDS=N          turns of the first load (3)
 //   KQ_BENCH_EXTRA_ROUNDS=N    turns of the other loads (1)
 //   KQ_BENCH_SECONDS=N         how long a turn measures each rate (2)
-//   KQ_BENCH_WARM_SECONDS=N    the limit of a cluster's warm-up (600)
+//   KQ_BENCH_WARM_SECONDS=N    the limit of a cluster's warm-up (600); KQ_BENCH_KAFKA_WARM_SECONDS overrides it for Kafka
 //
 // usage: scripts/bench keyed [KQ…]
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_SECONDS=0.5 KQ_BENCH_WARM_SECONDS=6 KQ_BENCH_ROWS=backlog scripts/bench keyed

@@ -9,7 +9,7 @@
 //   KQ_BENCH_KAFKA=off         kq only, without a warm-up, with CPU time per unit
 //   KQ_BENCH_BROKERS=N         also a machine with N brokers of the first executable, which share the connections
 //   KQ_BENCH_SETTINGS="A=1 …"  more settings for kq's brokers
-//   KQ_BENCH_WARM_SECONDS=N    the limit of a warm-up (600)
+//   KQ_BENCH_WARM_SECONDS=N    the limit of a warm-up (600); KQ_BENCH_KAFKA_WARM_SECONDS overrides it for Kafka
 //
 // usage: scripts/bench saturation [KQ…]
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_WARM_SECONDS=6 scripts/bench saturation

@@ -1,6 +1,9 @@
 // Repeats a load until a server's rate stops rising.
 
 const WARM_SECONDS_MAX = Number(Deno.env.get("KQ_BENCH_WARM_SECONDS") ?? 600);
+const KAFKA_WARM_SECONDS_MAX = Number(
+  Deno.env.get("KQ_BENCH_KAFKA_WARM_SECONDS") ?? WARM_SECONDS_MAX,
+);
 const WINDOWS_MIN = 15;
 const GAIN_MAX = 1.03;
 
@@ -24,7 +27,10 @@ export async function warmUp(
 ): Promise<string> {
   const rates: number[] = [];
   const seconds = (): number => rates.length * windowSeconds;
-  while (!hasStoppedRising(rates) && seconds() < WARM_SECONDS_MAX) {
+  const secondsMax = target.name === "kafka"
+    ? KAFKA_WARM_SECONDS_MAX
+    : WARM_SECONDS_MAX;
+  while (!hasStoppedRising(rates) && seconds() < secondsMax) {
     rates.push(Math.round(await measureRate(windowSeconds)));
   }
   const verdict = hasStoppedRising(rates)

@@ -8,6 +8,7 @@ import type { FileRange } from "../../base/file_range.ts";
 import { KIB } from "../../base/units.ts";
 import { duplicateDescriptor } from "../deno/tls_handle.ts";
 import type { Connection } from "../host.ts";
+import { usesFastPath } from "../linux/fast_paths.ts";
 import { linux } from "../linux/libc.ts";
 import { currentPathOf, lostRange } from "../linux/send_file.ts";
 import { limitUnsentBytes } from "../linux/unsent_bytes.ts";
@@ -21,12 +22,15 @@ type Piece = Uint8Array | FileRange;
 
 /** A multiple of the 48 KiB that the runtime encrypts at once. */
 const BLOCK_BYTES = 192 * KIB;
+/** A block of each of these takes less than one turn, so they need not wait for turns. */
+const FEW_SENDERS = 16;
 /** This thread verifies a range before each read, so no change can come in between. */
 const NO_CHANGES = new Int32Array(1);
 
 /** For all connections, because a write copies it at once. */
 let block: Uint8Array<ArrayBuffer> | undefined;
 let turns: SendTurns | undefined;
+let senderCount = 0;
 /** The blocks in flight of all connections. */
 let writingBytes = 0;
 
@@ -38,27 +42,35 @@ export class AcceptedConnection extends NodeConnection {
   constructor(socket: Socket, certificate: Uint8Array | null) {
     super(socket, certificate);
     this.#socket = socket;
-    if (this.copiesAtOnce && linux() !== null) {
+    if (this.copiesAtOnce && usesFastPath("sendFile") && linux() !== null) {
       this.writePieces = this.#writePieces;
     }
   }
 
   async #writePieces(pieces: readonly Piece[]): Promise<void> {
     const source = new PieceSource(pieces);
-    turns ??= new SendTurns(systemHost.clock);
+    senderCount++;
     try {
       while (!source.isDone) {
-        await new Promise((resolve) =>
-          turns!.take(() => {
-            const beganMs = performance.now();
-            resolve(this.#writeBlock(source));
-            turns!.use(performance.now() - beganMs);
-          })
-        );
+        await (senderCount > FEW_SENDERS
+          ? this.#writeInTurn(source)
+          : this.#writeBlock(source));
       }
     } finally {
+      senderCount--;
       source.close();
     }
+  }
+
+  #writeInTurn(source: PieceSource): Promise<void> {
+    const queue = turns ??= new SendTurns(systemHost.clock);
+    return new Promise((resolve) =>
+      queue.take(() => {
+        const beganMs = performance.now();
+        resolve(this.#writeBlock(source));
+        queue.use(performance.now() - beganMs);
+      })
+    );
   }
 
   async #writeBlock(source: PieceSource): Promise<void> {
