@@ -561,7 +561,7 @@ Deno.test("createProducer() rejects conflicting settings", () => {
       "transactional.id": "x",
       "max.in.flight.requests.per.connection": "6",
     },
-    { "security.protocol": "SASL_SSL" },
+    { "security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN" },
   ];
   for (const config of cases) {
     throws(

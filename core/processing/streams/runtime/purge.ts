@@ -9,6 +9,7 @@ import { partitionKey } from "../../../client/metadata.ts";
 import { internalTopicName, type TopologyPlan } from "../topology/plan.ts";
 import type { StreamsSettings } from "./settings.ts";
 import { isTransient } from "../../../client/client_error.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 
 export class Purge {
   readonly #admin: Admin;
@@ -49,7 +50,10 @@ export class Purge {
       this.#hasWarned = true;
       this.#admin.cluster.host.warn?.(
         `Cannot delete the processed records of ${failed.topic}, so the topic keeps growing: ${
-          failed.error!.message
+          failed.error instanceof KafkaError &&
+            failed.error.errorName === "TOPIC_AUTHORIZATION_FAILED"
+            ? "allow this user to Delete on it"
+            : failed.error!.message
         }`,
       );
     }, () => {
