@@ -426,6 +426,8 @@ class LogLoader {
     this.#recentStates.truncate(-1);
     const isBrief = reading === "headers";
     let endOffset = firstOffset;
+    /** Each segment that follows missing offsets, with the first of those offsets. */
+    const gaps: { index: number; offset: number }[] = [];
     for (let i = first; i < this.#segments.count; i++) {
       const segment = this.#segments.at(i)!;
       if (i > first) {
@@ -470,12 +472,24 @@ class LogLoader {
         this.#dropFrom(i + 1);
       }
       if (this.#mayHaveLostEnd(i, endOffset)) {
-        this.#doubt ??= {
-          offset: endOffset,
-          reason: "offsets are missing between its segments after a power cut",
-        };
+        gaps.push({ index: i + 1, offset: endOffset });
       }
       if (i < this.#segments.count - 1) segment.finish();
+    }
+    const lastFilled = this.#segments.all().findLastIndex(({ sizeBytes }) =>
+      sizeBytes > 0
+    );
+    const trailing = gaps.find(({ index }) => index > lastFilled);
+    if (trailing !== undefined) {
+      // Without a batch after the gap, no follower could reach the log end offset and join the ISR.
+      this.#dropFrom(trailing.index);
+      return this.#recover(reading);
+    }
+    if (gaps.length > 0) {
+      this.#doubt ??= {
+        offset: gaps[0].offset,
+        reason: "offsets are missing between its segments after a power cut",
+      };
     }
     this.#logEndOffset = endOffset;
     const { active } = this.#segments;
@@ -499,8 +513,8 @@ class LogLoader {
   }
 
   /**
-   * Whether a power cut may have shortened a closed segment of a compacted log. The later
-   * segments stay, because the checkpoints may only be older than a compaction.
+   * Whether a power cut may have shortened a closed segment of a compacted log. Later
+   * records stay, because the checkpoints may only be older than a compaction.
    */
   #mayHaveLostEnd(index: number, endOffset: number): boolean {
     const { isClean, wasKilled, cleanedOffset } = this.#options;
