@@ -4,17 +4,15 @@
 import { usesFastPath } from "../linux/fast_paths.ts";
 import { hostError } from "./error.ts";
 import { denoNames } from "./names.ts";
+import { type SocketRead, socketRead } from "./socket_read.ts";
 import { type ServerSockets, serverSockets } from "./server_sockets.ts";
 import { OffloadedWrites } from "../linux/offloaded_write.ts";
 import { PolledSocket } from "../linux/poller.ts";
 import { sendPieces } from "../linux/send_file.ts";
 import {
-  acceptUnpaced,
   descriptorOf,
   receiveAtOnce,
   resetAtClose,
-  sendAtOnce,
-  sendUnpaced,
   setReceiveBuffer,
 } from "../linux/socket.ts";
 import {
@@ -60,24 +58,21 @@ export class DenoConnection implements Connection, PolledReads {
   readonly writePieces?: Connection["writePieces"];
   readonly polled?: PolledReads;
   readonly #socket: Deno.TcpConn;
+  readonly #read: SocketRead;
   readonly #polled: PolledSocket | null = null;
-  readonly #descriptor: number | null;
   readonly #accepted: ServerSockets | null;
   readonly #offloaded: OffloadedWrites | null = null;
-  readonly #sendsAtOnce = usesFastPath("directSend");
   #isOpen = true;
 
   constructor(socket: Deno.TcpConn, accepted: ServerSockets | null = null) {
     this.#accepted = accepted;
     this.#socket = socket;
+    this.#read = socketRead(socket);
     this.peer = formatAddress(socket.remoteAddr);
     this.local = formatAddress(socket.localAddr);
     accepted?.retain();
-    const descriptor = this.#descriptor = descriptorOf(socket);
+    const descriptor = descriptorOf(socket);
     if (descriptor === null) return;
-    if (socket.remoteAddr.hostname === socket.localAddr.hostname) {
-      sendUnpaced(descriptor);
-    }
     const sending = {
       descriptor: () => {
         if (!this.#isOpen) throw this.#closed("write to");
@@ -96,7 +91,7 @@ export class DenoConnection implements Connection, PolledReads {
     if (accepted.sender === null) return;
     this.#offloaded = new OffloadedWrites(accepted.sender, {
       descriptor,
-      write: (bytes) => this.#writeRest(bytes, 0),
+      write: (bytes) => this.#writeAll(bytes),
       abort: () => this.abort(),
     });
   }
@@ -105,7 +100,7 @@ export class DenoConnection implements Connection, PolledReads {
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
     this.#stopPolling();
-    return this.#socket.read(target).then(this.#onRead, this.#onReadError);
+    return this.#read(target).then(this.#onRead, this.#onReadError);
   }
 
   whenReadable(run: () => void): boolean {
@@ -145,15 +140,12 @@ export class DenoConnection implements Connection, PolledReads {
     }
     if (earlier !== null) return earlier.then(() => this.write(source));
     if (isOneOfMany && this.#offloaded?.tryWrite(source)) return WRITTEN;
-    const count = this.#descriptor === null || !this.#sendsAtOnce
-      ? 0
-      : sendAtOnce(this.#descriptor, source);
-    return count === source.length ? WRITTEN : this.#writeRest(source, count);
+    return this.#writeAll(source);
   }
 
-  async #writeRest(source: Uint8Array, from: number): Promise<void> {
+  async #writeAll(source: Uint8Array): Promise<void> {
     try {
-      for (let count = from; count < source.length;) {
+      for (let count = 0; count < source.length;) {
         count += await this.#socket.write(source.subarray(count));
       }
     } catch (error) {
@@ -285,7 +277,6 @@ export class DenoNet implements Net {
         return await listenEncrypted({ host, port: address.port }, accept, tls);
       }
       const socket = listenAt({ host, port: address.port });
-      acceptUnpaced(socket.addr);
       const listener = new DenoListener(socket, accept);
       return {
         address: listener.address,
@@ -344,10 +335,7 @@ async function listenEncrypted(
   const pool = tls.threads === undefined || tls.allowsPlain
     ? null
     : (await import("../tls/threads/pool.ts")).newThreadPool(tls.threads);
-  const listener = await listenTls(address, accept, tls, pool);
-  const { host: hostname, port } = listener.address;
-  acceptUnpaced({ transport: "tcp", hostname, port });
-  return listener;
+  return await listenTls(address, accept, tls, pool);
 }
 
 /** `""` is both families if the machine has IPv6, otherwise only IPv4. */

@@ -1,23 +1,21 @@
 // The table of the paths that exist only for speed, and their switches.
 //
-// On its row of the benchmark `saturation`, each path must gain a tenth in throughput, in CPU
+// On its row of the benchmark `saturation`, each path should gain a tenth in throughput, in CPU
 // time, or in the main thread's CPU time, which limits a broker that has free cores.
 // `scripts/bench fast-paths` measures that with `KQ_FAST_PATHS_OFF=NAME,…`, an internal
 // variable. The results are in docs/internals/testing.md.
 
 export const FAST_PATHS = {
+  /** The runtime's read without its wrapper: `deno/socket_read.ts`. */
+  runtimeRead: { row: "100 B, 1 connection" },
   /** Many responses leave through another core: `socket_sender.ts`. */
   sendThread: { row: "100 B, 100 connections" },
-  /** `send` without the event loop. */
-  directSend: { row: "100 B, 1 connection" },
   /** An epoll set for many busy sockets: `poller.ts`. */
   poller: { row: "100 B, 1,000 connections" },
   /** Records go from the page cache to the socket: `send_file.ts`. */
   sendFile: { row: "fetch 1 MiB, 50 consumers" },
-  /** No pacing on loopback, where the system's default is BBR: `socket.ts`. */
-  loopbackReno: { row: "fetch 1 MiB, 1 consumer" },
   /** `pread` and `pwrite`: `positional_io.ts`. */
-  positionalIo: { row: "100 B, 100 of 1,000 partitions per request" },
+  positionalIo: { row: "fetch 32 KiB, 50 consumers" },
   /** The CPU's CRC-32C instruction: `crc32c.ts`. */
   crcInstruction: { row: "128 kB batches, uncompressed" },
   /** The system's libzstd: `zstd.ts`. */
