@@ -539,3 +539,76 @@ Deno.test("commits take effect only once they are on disk, if so configured", as
     await broker.stop();
   });
 });
+
+Deno.test("a disconnect ends a waiting JoinGroup or SyncGroup, and the member stays in the rebalance", () =>
+  withGroups(async ({ sim: { host: { clock } }, broker, client }) => {
+    const { waiting } = broker.broker.monitoring.parts.memory();
+    const abandon = async (send: (other: TestClient) => Promise<unknown>) => {
+      const other = await broker.connect();
+      await send(other);
+      await sleep(clock, 100);
+      ok(waiting.sizeBytes > 0);
+      other.io.close();
+      await sleep(clock, 4000);
+      strictEqual(waiting.sizeBytes, 0);
+    };
+    const leader = await joinAlone(client, "g");
+    await abandon((other) => other.send(joinGroupRequest, 3, join("g")));
+    const { members, generationId } = await client.call(
+      JOIN,
+      3,
+      join("g", leader.memberId),
+    );
+    strictEqual(members.length, 2);
+
+    const { memberId } = members[1];
+    const sync = { groupId: "g", generationId, memberId, assignments: [] };
+    await abandon((other) => other.send(syncGroupRequest, 3, sync));
+    const assignment = Uint8Array.of(7);
+    await client.call(SYNC, 3, {
+      ...sync,
+      memberId: leader.memberId,
+      assignments: [{ memberId, assignment }],
+    });
+    deepStrictEqual((await client.call(SYNC, 3, sync)).assignment, assignment);
+  }));
+
+Deno.test("a request behind a waiting JoinGroup starts only after it", () =>
+  withGroups(async ({ sim, client }) => {
+    const joinId = await client.send(joinGroupRequest, 3, join("g"));
+    await sleep(sim.host.clock, 100);
+    const listId = await client.send(listGroupsRequest, 4, {
+      statesFilter: [],
+    });
+    await client.respond(joinGroupResponse, 3, joinId);
+    const { groups } = await client.respond(listGroupsResponse, 4, listId);
+    strictEqual(groups[0].groupState, "CompletingRebalance");
+  }, { "group.initial.rebalance.delay.ms": 3000 }));
+
+Deno.test("a group that is too large to store is logged once, with a remedy that works", () =>
+  withGroups(async ({ broker, client }) => {
+    let memberId = "";
+    const rebalance = async () => {
+      const joined = await client.call(JOIN, 3, join("g", memberId));
+      memberId = joined.memberId;
+      const { errorCode } = await client.call(SYNC, 3, {
+        groupId: "g",
+        memberId,
+        generationId: joined.generationId,
+        assignments: [{ memberId, assignment: new Uint8Array(2_000_000) }],
+      });
+      return errorCode;
+    };
+    strictEqual(await rebalance(), ErrorCode.UNKNOWN_SERVER_ERROR);
+    strictEqual(await rebalance(), ErrorCode.UNKNOWN_SERVER_ERROR);
+    strictEqual(broker.warnings.length, 1);
+    const [, topic, key, value] =
+      /Cannot store group "g" .* kq config set topic (\S+) (\S+)=(\d+)$/.exec(
+        broker.warnings[0],
+      )!;
+    await broker.broker.cluster.setTopicConfig(
+      topic,
+      (current) => new Map(current).set(key, value),
+    );
+    strictEqual(await rebalance(), ErrorCode.NONE);
+  }));

@@ -92,6 +92,8 @@ export class ServerConnection {
   #quietUntilMs = -Infinity;
   /** While this is not 0, no request is served. */
   #holdCount = 0;
+  /** Only a read shows a disconnect, so a cancelable request that holds the connection allows one more. */
+  #isWatching = false;
   #closeReason: string | null = null;
   #successor: ((io: Connection) => void) | null = null;
   #wakeReader: (() => void) | null = null;
@@ -339,6 +341,10 @@ export class ServerConnection {
   }
 
   #serveFrames(): Served {
+    if (this.#isWatching) {
+      this.#isWatching = false;
+      return this.#waitForNextRequest(false);
+    }
     while (this.isReading) {
       const frame = this.#reader.next();
       if (frame === null) {
@@ -352,6 +358,11 @@ export class ServerConnection {
       this.#serve(frame);
       this.#servedMs = this.#server.nowMs();
       const isTurnOver = this.#turn.use(this.#servedMs - this.beganMs);
+      if (this.#isWatching) {
+        this.#reader.frames.shrink();
+        this.#responses.flush();
+        return this.isReading;
+      }
       if (isTurnOver || this.#isFull() || this.#quietUntilMs > this.beganMs) {
         return this.#waitForNextRequest(isTurnOver);
       }
@@ -424,8 +435,10 @@ export class ServerConnection {
   #await(request: ServerRequest, pending: PendingReply): void {
     request.beginWait();
     if (!pending.letsNextStart) {
+      const { frames } = this.#reader;
       this.#holdCount++;
-      this.#reader.frames.trim();
+      frames.trim();
+      this.#isWatching = request.isCancelable && !frames.isInsideFrame;
     }
     pending.result.then(
       (result) => this.#settle(request, pending, true, result),

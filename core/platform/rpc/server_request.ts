@@ -61,6 +61,11 @@ export class ServerRequest implements LongPoll {
     return this.#state === "done";
   }
 
+  /** Whether closing the connection would end its wait. */
+  get isCancelable(): boolean {
+    return this.#endWait !== null;
+  }
+
   /** Its wait for a response buffer. */
   get memoryWait(): MemoryWait | null {
     return this.#response instanceof Uint8Array ? null : this.#response;

@@ -33,6 +33,16 @@ const STEP_BYTES = 5 * KIB;
 const STEP_MS = 200;
 const ROUND_COUNT = 20;
 const ROUND_MAX_MS = 2 * SECOND_MS;
+const JOIN = {
+  memberId: "",
+  sessionTimeoutMs: 300_000,
+  rebalanceTimeoutMs: 300_000,
+  protocolType: "test",
+  protocols: [
+    { name: "chosen", metadata: new Uint8Array(100) },
+    { name: "other", metadata: new Uint8Array(33 * KIB) },
+  ],
+};
 
 export const requestsScenario: Scenario = {
   name: "requests",
@@ -75,7 +85,10 @@ class Crowd {
       );
     }
     const client = await this.#connect();
-    const groupId = await this.#groupOfFirstBroker(client);
+    const groupId = await this.#groupOfFirstBroker(client, "g");
+    // Its first member never joins again, so the next rebalance outlasts the run.
+    const stuckId = await this.#groupOfFirstBroker(client, "stuck");
+    await this.#join(stuckId);
     await roundTrip(client, 0);
     const times = <T>(counts: number[], run: () => Promise<T>) =>
       Promise.all(Array.from({ length: random.pick(counts) }, run));
@@ -83,6 +96,10 @@ class Crowd {
       times(
         [0, 12, 40],
         () => this.#untilClosed((each) => this.#sendSlowly(each)),
+      ),
+      times(
+        [0, 5],
+        () => this.#untilClosed((each) => this.#joinStuck(each, stuckId)),
       ),
       times([0, 3], () => this.#untilClosed((each) => this.#readSlowly(each))),
       times(
@@ -161,9 +178,12 @@ class Crowd {
     }
   }
 
-  async #groupOfFirstBroker(client: TestClient): Promise<string> {
+  async #groupOfFirstBroker(
+    client: TestClient,
+    prefix: string,
+  ): Promise<string> {
     for (let number = 0;; number++) {
-      const key = `g${number}`;
+      const key = `${prefix}${number}`;
       const { nodeId } = await client.call(
         [findCoordinatorRequest, findCoordinatorResponse],
         0,
@@ -174,23 +194,17 @@ class Crowd {
     }
   }
 
+  async #joinStuck(client: TestClient, groupId: string): Promise<void> {
+    await client.send(joinGroupRequest, 2, { ...JOIN, groupId });
+  }
+
   /** @returns The member's generation. */
   async #join(groupId: string): Promise<number> {
     const client = await this.#connect();
     const { errorCode, generationId } = await client.call(
       [joinGroupRequest, joinGroupResponse],
       2,
-      {
-        groupId,
-        memberId: "",
-        sessionTimeoutMs: 45_000,
-        rebalanceTimeoutMs: 300_000,
-        protocolType: "test",
-        protocols: [
-          { name: "chosen", metadata: new Uint8Array(100) },
-          { name: "other", metadata: new Uint8Array(33 * KIB) },
-        ],
-      },
+      { ...JOIN, groupId },
     );
     check(errorCode === ErrorCode.NONE, `A member got error ${errorCode}`);
     return generationId;

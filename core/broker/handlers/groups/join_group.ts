@@ -8,6 +8,7 @@ import {
 } from "../../../platform/wire/kafka/messages/join_group.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
 import { callerOf } from "./group_caller.ts";
+import { whileConnected } from "./rebalance_wait.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 
 /** First version that may leave the protocol's name out. */
@@ -23,7 +24,11 @@ export const joinGroup = serve(joinGroupRequest, joinGroupResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],
   handle: async (request, context: HandlerContext<"groups">) =>
     named(
-      await join(context.broker.groups, request, callerOf(context)),
+      await whileConnected(
+        join(context.broker.groups, request, callerOf(context)),
+        context,
+        (errorCode) => rejectedJoin(errorCode, ""),
+      ),
       context,
     ),
   failure: ({ errorCode }, request, context) =>

@@ -8,6 +8,7 @@ import {
 } from "../../../platform/wire/kafka/messages/sync_group.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
+import { whileConnected } from "./rebalance_wait.ts";
 
 /** First version whose request names the group's protocol; it is then required. */
 const PROTOCOL_SINCE = 5;
@@ -17,7 +18,11 @@ export const syncGroup = serve(syncGroupRequest, syncGroupResponse, {
   handle: (request, context: HandlerContext<"groups">) =>
     lacksProtocol(request, context)
       ? rejectedSync(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-      : sync(context.broker.groups, request),
+      : whileConnected(
+        sync(context.broker.groups, request),
+        context,
+        rejectedSync,
+      ),
   failure: ({ errorCode }) => rejectedSync(errorCode),
 });
 

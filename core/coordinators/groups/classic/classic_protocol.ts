@@ -74,11 +74,8 @@ export function joinGroup(
         : request.rebalanceTimeoutMs,
       sessionTimeoutMs: request.sessionTimeoutMs,
       protocolType: request.protocolType,
-      // The request's bytes are views of the connection's buffer.
-      protocols: request.protocols.map(({ name, metadata }) => ({
-        name,
-        metadata: metadata.slice(),
-      })),
+      // Shared, so that a waiting request holds no more than its member does.
+      protocols: request.protocols,
     },
     newMemberId: `${groupInstanceId ?? clientId}-${newUuid(coordinator)}`,
     needsKnownId: caller.apiVersion >= MEMBER_ID_SINCE,
@@ -124,7 +121,7 @@ export function syncGroup(
     protocolName: request.protocolName,
     assignments: new Map(
       request.assignments.map(({ memberId, assignment }) =>
-        [memberId, assignment.slice()] as const
+        [memberId, assignment] as const
       ),
     ),
     reply: (response: SyncResponse) =>
