@@ -1,8 +1,11 @@
-// Estimates the memory that a Fetch response takes.
+// Estimates the memory that a Fetch or ShareFetch response takes.
 
 import { KIB } from "../../platform/base/units.ts";
-import { copiedSize, recordSize } from "../../platform/wire/writer.ts";
-import type { Found } from "./read_partition.ts";
+import {
+  copiedSize,
+  type RecordData,
+  recordSize,
+} from "../../platform/wire/writer.ts";
 
 /** With so few bytes of records, a response is no larger than any other, and never waits. */
 const SMALL_BYTES = 2 * KIB;
@@ -10,16 +13,17 @@ const HEADER_BYTES = 2 * KIB;
 const PARTITION_BYTES = 64;
 
 /** The size of the response's buffer; 0 if it needs none of its own. */
-export function responseBufferBytes(
-  found: readonly Found[],
+export function responseBufferBytes<P>(
+  partitions: readonly P[],
+  recordsOf: (partition: P) => RecordData | undefined,
   sendsFiles = false,
 ): number {
   const sizeOf = sendsFiles ? copiedSize : recordSize;
   let sizeBytes = 0;
-  for (const { read } of found) {
-    sizeBytes += sizeOf(read.fields.records ?? null);
+  for (const partition of partitions) {
+    sizeBytes += sizeOf(recordsOf(partition) ?? null);
   }
   return sizeBytes <= SMALL_BYTES
     ? 0
-    : sizeBytes + HEADER_BYTES + found.length * PARTITION_BYTES;
+    : sizeBytes + HEADER_BYTES + partitions.length * PARTITION_BYTES;
 }

@@ -264,6 +264,7 @@ class Fetch {
     const context = this.#context;
     const sizeBytes = responseBufferBytes(
       this.#found,
+      ({ read }) => read.fields.records,
       context.connection.sendsFiles,
     );
     const reserved = sizeBytes === 0 ||

@@ -365,3 +365,32 @@ Deno.test("a fetch returns only the acquired part of a large batch", () =>
     equal((await sent(995)).length, 1000, "most of the batch is acquired");
     deepEqual(await sent(2), [999, 1000, 1001], "a small batch is sent whole");
   }));
+
+Deno.test("a fetch waits for response memory, and a disconnect meanwhile releases its records", () =>
+  withShareWorld(async (world) => {
+    const value = "x".repeat(20_000);
+    await world.produce(batchOf([value]));
+    const [first, second] = [await world.member(), await world.member()];
+    const { responses } = world.broker.broker.monitoring.parts.memory();
+    const release = responses.charge(responses.maxBytes);
+    const overdraft = responses.request(1, "other") as Uint8Array;
+
+    const abandoned = first.fetch().catch(() => {});
+    await world.sleep(1000);
+    equal(responses.waitingCount, 1);
+    first.client.io.close();
+    await abandoned;
+    await world.sleep(4000);
+    equal(responses.waitingCount, 0);
+
+    const fetched = second.fetch();
+    await world.sleep(1000);
+    equal(responses.waitingCount, 1);
+    release();
+    responses.give(overdraft);
+    deepEqual(acquiredIn((await fetched).partition).map((each) => each.value), [
+      value,
+    ]);
+    await world.sleep(100);
+    equal(responses.lentBytes, 0);
+  }));

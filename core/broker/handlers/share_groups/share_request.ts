@@ -18,6 +18,7 @@ import type { RecordSource } from "../../../platform/wire/writer.ts";
 import type { HandlerContext } from "../../api/context.ts";
 import { type Failure, rejectionOf } from "../../common/error_response.ts";
 import { CurrentLeaders } from "../../fetch/current_leaders.ts";
+import { responseBufferBytes } from "../../fetch/response_size.ts";
 import { isFenced } from "../../share_partitions/share_partition_leader.ts";
 import type { StateWriter } from "../../share_partitions/state_writer.ts";
 
@@ -186,10 +187,26 @@ export class ShareRequest {
   /** Builds the response once all changes are confirmed, with `fieldsOf` for each partition. */
   respond<F extends object>(fieldsOf: (result: PartitionResult) => F) {
     this.flush();
-    const build = () => this.#response(fieldsOf);
+    const build = () => {
+      const reserved = this.#reserveResponse();
+      return reserved instanceof Promise
+        ? reserved.then(() => this.#response(fieldsOf))
+        : this.#response(fieldsOf);
+    };
     return this.#confirmations.length === 0
       ? build()
       : Promise.all(this.#confirmations).then(build);
+  }
+
+  /** Records that are not sent from their files wait for a buffer. They stay acquired meanwhile. */
+  #reserveResponse(): boolean | Promise<boolean> {
+    const { connection, resources } = this.context;
+    const sizeBytes = responseBufferBytes(
+      [...this.#results.values()],
+      ({ delivery }) => delivery?.records,
+      connection.sendsFiles,
+    );
+    return sizeBytes === 0 || (resources?.reserveResponse(sizeBytes) ?? true);
   }
 
   #response<F extends object>(fieldsOf: (result: PartitionResult) => F) {
