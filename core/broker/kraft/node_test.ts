@@ -102,6 +102,20 @@ Deno.test("a new quorum waits for all voters, logs why, and can be stopped; late
     await world.untilSettled();
   }));
 
+Deno.test("a node without a quorum does not log each rejected session", () =>
+  withKraftWorld(THREE, async (world) => {
+    await world.start();
+    await world.stop(3);
+    await world.stop(2);
+    await sleep(world.host.clock, 30_000);
+    const { length } = world.lines;
+    await sleep(world.host.clock, 120_000);
+    deepEqual(
+      world.lines.slice(length).filter((line) => line.includes("Closed")),
+      [],
+    );
+  }));
+
 for (const quorum of ["voters", "bootstrap.servers"]) {
   Deno.test(`a single node with ${quorum} takes over its embedded coordinator's data`, () =>
     withKraftWorld({ 1: BOTH }, async (world) => {

@@ -99,6 +99,8 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
   readonly #countByHost = new Map<string, number>();
   readonly #listeners = new Map<Address, { close(): void }>();
   #replica: Replica | null = null;
+  /** Clients retry for as long as there is no quorum, so only the first rejection of an outage is logged. */
+  #hasLoggedOutage = false;
   #lastSessionId = 0n;
 
   constructor(options: ServiceOptions) {
@@ -155,7 +157,10 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
   /** Serves from a replica from now on, or, with `null`, disconnects all clients. */
   serve(replica: Replica | null): void {
     this.#replica = replica;
-    if (replica !== null) return;
+    if (replica !== null) {
+      this.#hasLoggedOutage = false;
+      return;
+    }
     for (const connection of [...this.#connections]) {
       connection.close("this server has left its ensemble");
     }
@@ -230,7 +235,14 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
   connect(connection: ClientConnection, request: ConnectRequest): void {
     const replica = this.#replica;
     if (replica === null) {
-      return connection.close("this server is not part of an ensemble now");
+      if (!this.#hasLoggedOutage) {
+        this.#hasLoggedOutage = true;
+        this.#options.logger(
+          "This server rejects new sessions until it is part of a quorum",
+          INFO,
+        );
+      }
+      return connection.close("");
     }
     if (replica.role === "readOnly" && request.readOnly !== true) {
       return connection.close("this server only reads, and the client writes");
