@@ -206,13 +206,9 @@ test("a timeout outside the limits is clamped with a warning, and a value that c
   );
   equal((await send(a, streamsJoin("m"))).heartbeatIntervalMs, 5000);
   match(
-    (await a.attempt("config set group g streams.num.standby.replicas=3"))
+    (await a.attempt("config set group g streams.num.warmup.replicas=21"))
       .stderr,
-    /group.streams.max.standby.replicas/,
-  );
-  match(
-    (await a.attempt("config set group g streams.assignor.name=other")).stderr,
-    /only 'sticky'/,
+    /group.streams.max.warmup.replicas/,
   );
 });
 
@@ -241,10 +237,10 @@ for (const [name, transfer] of Object.entries(TRANSFERS)) {
     async (world) => {
       const { a, b } = world;
       await a.kq(
-        "config set group g streams.num.standby.replicas=3 streams.heartbeat.interval.ms=6000",
+        "config set group g streams.num.warmup.replicas=21 streams.heartbeat.interval.ms=6000",
       );
       await start(a);
-      match(await transfer(world), /streams.num.standby.replicas/);
+      match(await transfer(world), /streams.num.warmup.replicas/);
       const { heartbeatIntervalMs, activeTasks } = await send(
         b,
         streamsJoin("m"),
@@ -253,6 +249,6 @@ for (const [name, transfer] of Object.entries(TRANSFERS)) {
       const [{ type, lag }] = await rows(b, "group describe g");
       deepEqual([type, lag], ["streams", 1]);
     },
-    { "group.streams.max.standby.replicas": 3 },
+    { "group.streams.max.warmup.replicas": 21 },
   );
 }

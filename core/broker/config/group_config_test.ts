@@ -183,3 +183,32 @@ Deno.test("by_duration reads ISO 8601 durations", () => {
     durationMs: 93_784_500,
   });
 });
+
+Deno.test("a streams setting that cannot apply is accepted with a warning, and reads back as it was set", () =>
+  withBroker(async (client, { broker, warnings }) => {
+    for (
+      const [key, value] of [
+        ["streams.num.standby.replicas", "3"],
+        ["streams.session.timeout.ms", "30000"],
+        ["streams.assignor.name", "other"],
+      ]
+    ) {
+      equal((await set(client, "g", key, value)).errorCode, 0);
+      match(warnings.at(-1)!, new RegExp(`Group "g": ${key} .*${value}`));
+      const { results } = await client.call(
+        [describeConfigsRequest, describeConfigsResponse],
+        4,
+        {
+          resources: [{
+            resourceType: GROUP,
+            resourceName: "g",
+            configurationKeys: [key],
+          }],
+        },
+      );
+      equal(results[0].configs[0].value, value);
+    }
+    const config = broker.groups.groupConfig("g");
+    equal(config["streams.num.standby.replicas"], 2);
+    equal(config["streams.session.timeout.ms"], 45_000);
+  }));

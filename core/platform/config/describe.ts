@@ -13,7 +13,9 @@ import {
   effectiveGroupConfig,
   groupConfig,
   INTERNAL_GROUP_SETTINGS,
+  isStreamsSetting,
   KQ_GROUP_SETTINGS,
+  validValue,
 } from "./group/group_config.ts";
 import { defaultText } from "./broker/release_defaults.ts";
 import type { ConfigRow, ConfigType, ConfigValue } from "./row.ts";
@@ -127,7 +129,14 @@ export function describeGroupConfig(
       const synonyms = behind === undefined
         ? []
         : brokerSynonyms(behind, layers);
-      const value = formatValue(row, config[name as keyof typeof config]);
+      // A streams setting may be stored beyond its limits, and must read back as it was set.
+      const stored = isStreamsSetting(name)
+        ? validValue(name, overrides.get(name))
+        : undefined;
+      const value = formatValue(
+        row,
+        stored ?? config[name as keyof typeof config],
+      );
       if (overrides.has(name)) {
         const source = ConfigSource.DYNAMIC_GROUP_CONFIG;
         synonyms.unshift({ name, value, source });

@@ -352,7 +352,8 @@ export function parseGroupValue(key: string, text: string): ConfigValue {
   return value;
 }
 
-function validValue(key: string, text: string | undefined): ConfigValue {
+/** Parses an override, unless it is missing or invalid. */
+export function validValue(key: string, text: string | undefined): ConfigValue {
   try {
     return text === undefined ? null : parseGroupValue(key, text);
   } catch (error) {

@@ -1,7 +1,7 @@
 // Validates a change to the settings of a streams group.
 //
-// Releases up to 0.12.0 accepted any value. A stored value therefore stays, and a timeout
-// or interval outside the broker's limits is clamped with a warning, where Kafka rejects it.
+// Releases up to 0.12.0 accepted any value. For the settings that they had, a value that
+// Kafka rejects is therefore clamped or ignored, with a warning.
 
 import type { BrokerConfig } from "../broker/broker_config.ts";
 import { ConfigError } from "../config_error.ts";
@@ -15,6 +15,7 @@ export const STICKY_ASSIGNOR = "sticky";
 const ONLY_CLAMPED: readonly string[] = [
   "streams.assignment.interval.ms",
   "streams.heartbeat.interval.ms",
+  "streams.num.standby.replicas",
   "streams.session.timeout.ms",
 ];
 
@@ -31,16 +32,17 @@ export function checkStreamsOverrides(
   const isNew = (key: string): boolean =>
     wanted.has(key) && wanted.get(key) !== current.get(key);
   const config = effectiveGroupConfig(broker, wanted);
+  const warnings: string[] = [];
   const assignor = config["streams.assignor.name"];
   if (
     isNew("streams.assignor.name") && assignor && assignor !== STICKY_ASSIGNOR
   ) {
-    throw new ConfigError(
-      `streams.assignor.name '${assignor}' is not a registered task assignor: kq has only '${STICKY_ASSIGNOR}'`,
-      { key: "streams.assignor.name" },
+    warnings.push(
+      `streams.assignor.name ${
+        JSON.stringify(assignor)
+      } has no effect: kq has only the assignor "${STICKY_ASSIGNOR}"`,
     );
   }
-  const warnings: string[] = [];
   for (const [key, minKey, maxKey] of STREAMS_LIMITS) {
     const [value, used] = [Number(wanted.get(key)), config[key]];
     if (!isNew(key) || value === used) continue;
