@@ -188,7 +188,7 @@ async function measureSite(limitMb: number, all: Load[]) {
     });
     if (site.nodes.some((node) => node.hasEnded)) return;
   }
-  if (limitMb < LIMIT_MB) return;
+  if (limitMb < LIMIT_MB || loads.length < all.length) return;
   await sleep(systemHost.clock, MINUTE_MS);
   const after = resident();
   if (!hasShrunk()) Deno.exitCode = 1;
