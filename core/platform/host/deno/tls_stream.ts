@@ -8,6 +8,8 @@
 
 import type { Socket } from "node:net";
 import { assert } from "../../base/assert.ts";
+import { NO_BYTES } from "../../base/bytes.ts";
+import { KIB } from "../../base/units.ts";
 import { errnoError } from "./error.ts";
 import { usesFastPath } from "../linux/fast_paths.ts";
 import { BULK_BYTES, wireOf } from "./tls_handle.ts";
@@ -21,12 +23,17 @@ interface PlaintextHandle {
   useUserBuffer(buffer: Uint8Array): void;
   /** Copies the bytes. @returns 0 or a negative errno. */
   writeBuffer(request: WriteRequest, bytes: Uint8Array): number;
+  /** Takes encrypted bytes, and also sends the next step of the current write. */
+  receive?(bytes: Uint8Array): void;
 }
 
 type OnWritten = (error?: Error | null) => void;
 
 /** @param isInPlace Whether the bytes are at the start of the buffer that `receiveInto` has named. */
 type OnData = (bytes: Uint8Array, isInPlace: boolean) => void;
+
+/** What the runtime encrypts at once. */
+export const STEP_BYTES = 48 * KIB;
 
 /** For all sockets of this thread. */
 let scratch: Uint8Array | undefined;
@@ -88,7 +95,12 @@ export class TlsStream implements WriteRequest {
     if (bytes.length === 0) return onWritten();
     this.#onWritten = onWritten;
     const status = this.#handle.writeBuffer(this, bytes);
-    if (status !== 0) this.oncomplete(status);
+    if (status !== 0) return this.oncomplete(status);
+    // Left alone, a socket sends one step in a round of the event loop, in which another can
+    // read many times as much. Producers would then starve followers and consumers.
+    for (let sent = STEP_BYTES; sent < bytes.length; sent += STEP_BYTES) {
+      if (this.#onWritten === onWritten) this.#handle.receive?.(NO_BYTES);
+    }
   }
 
   /** Called by the runtime. */

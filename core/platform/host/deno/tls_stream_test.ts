@@ -1,6 +1,7 @@
 import { ok, rejects, strictEqual } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import {
   identity,
   testAuthority,
@@ -10,7 +11,7 @@ import { MIB } from "../../base/units.ts";
 import { type Connection, HostError } from "../host.ts";
 import { usesFastPath } from "../linux/fast_paths.ts";
 import { DenoNet } from "./net.ts";
-import { TlsStream } from "./tls_stream.ts";
+import { STEP_BYTES, TlsStream } from "./tls_stream.ts";
 
 function test(
   name: string,
@@ -92,6 +93,23 @@ test(
     server.close();
     strictEqual(await reading, 3);
     strictEqual(await client.read(target), null);
+  },
+);
+
+test(
+  "TlsStream needs no round of the event loop for each step of a write",
+  async (client, server) => {
+    const stepCount = 10;
+    await transfer(server, client); // The kernel's buffers grow.
+    let roundCount = 0, isWritten = false;
+    void server.write(new Uint8Array(stepCount * STEP_BYTES)).then(
+      () => isWritten = true,
+      () => {},
+    );
+    for (; !isWritten && roundCount < stepCount / 2; roundCount++) {
+      await setImmediate();
+    }
+    ok(isWritten);
   },
 );
 

@@ -32,13 +32,17 @@ export class NodeConnection implements Connection {
   #error: Error | null = null;
   #isOpen = true;
 
-  constructor(socket: Socket, certificate: Uint8Array | null = null) {
+  constructor(
+    socket: Socket,
+    certificate: Uint8Array | null = null,
+    busyAheadMaxBytes?: number,
+  ) {
     this.#socket = socket;
     this.certificate = certificate;
     this.peer = peerOf(socket);
     this.local = joinHostPort(socket.localAddress ?? "", socket.localPort);
     socket.setNoDelay(true);
-    this.#ahead = new ReadAhead(socket);
+    this.#ahead = new ReadAhead(socket, { busyAheadMaxBytes });
     this.#stream = TlsStream.open(socket, (bytes, isInPlace) => {
       if (isInPlace) {
         // The runtime reads several times in a row, before any promise continues.

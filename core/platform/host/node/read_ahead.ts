@@ -23,10 +23,17 @@ let isScarce = false;
 /** The sockets whose reads are larger than `NARROW_BYTES`. */
 const wide = new Set<ReadAhead>();
 
+interface ReadAheadOptions {
+  /** Called when a narrow socket waits for `consumed`, however few bytes it has ahead. */
+  readonly onStarved?: () => void;
+  readonly busyAheadMaxBytes?: number;
+}
+
 /** Pauses and resumes one socket. */
 export class ReadAhead {
   readonly #socket: Socket;
-  readonly #onStarved: () => void;
+  readonly #onStarved?: () => void;
+  readonly #busyAheadMaxBytes: number;
   #aheadBytes = 0;
   #consumedBytes = 0;
   /** The size of the socket's reads; 0 until it is tuned. */
@@ -34,10 +41,10 @@ export class ReadAhead {
   #isPaused = false;
   #isOpen = true;
 
-  /** @param onStarved Called when a narrow socket waits for `consumed`, however few bytes it has ahead. */
-  constructor(socket: Socket, onStarved: () => void = () => {}) {
+  constructor(socket: Socket, options: ReadAheadOptions) {
     this.#socket = socket;
-    this.#onStarved = onStarved;
+    this.#onStarved = options.onStarved;
+    this.#busyAheadMaxBytes = options.busyAheadMaxBytes ?? BUSY_AHEAD_MAX_BYTES;
     wide.add(this);
     socket.once("close", () => {
       this.#add(-this.#aheadBytes);
@@ -97,10 +104,10 @@ export class ReadAhead {
     const maxBytes = isScarce
       ? NARROW_AHEAD_MAX_BYTES
       : this.#isBusy
-      ? BUSY_AHEAD_MAX_BYTES
+      ? this.#busyAheadMaxBytes
       : AHEAD_MAX_BYTES;
     this.#setPaused(this.#aheadBytes > maxBytes);
-    if (isScarce && this.#isPaused) this.#onStarved();
+    if (isScarce && this.#isPaused) this.#onStarved?.();
   }
 
   #setPaused(isPaused: boolean): void {

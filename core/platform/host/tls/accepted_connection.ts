@@ -5,8 +5,8 @@
 
 import type { Socket } from "node:net";
 import type { FileRange } from "../../base/file_range.ts";
-import { KIB } from "../../base/units.ts";
 import { duplicateDescriptor } from "../deno/tls_handle.ts";
+import { STEP_BYTES } from "../deno/tls_stream.ts";
 import type { Connection } from "../host.ts";
 import { usesFastPath } from "../linux/fast_paths.ts";
 import { linux } from "../linux/libc.ts";
@@ -20,8 +20,7 @@ import { SendTurns } from "./send_turns.ts";
 
 type Piece = Uint8Array | FileRange;
 
-/** A multiple of the 48 KiB that the runtime encrypts at once. */
-const BLOCK_BYTES = 192 * KIB;
+const BLOCK_BYTES = 4 * STEP_BYTES;
 /** A block of each of these takes less than one turn, so they need not wait for turns. */
 const FEW_SENDERS = 16;
 /** This thread verifies a range before each read, so no change can come in between. */
@@ -40,7 +39,8 @@ export class AcceptedConnection extends NodeConnection {
   #isNarrow = false;
 
   constructor(socket: Socket, certificate: Uint8Array | null) {
-    super(socket, certificate);
+    // In a round of the event loop, it reads about as much as another connection can send.
+    super(socket, certificate, BLOCK_BYTES);
     this.#socket = socket;
     if (this.copiesAtOnce && usesFastPath("sendFile") && linux() !== null) {
       this.writePieces = this.#writePieces;

@@ -103,10 +103,9 @@ export class ThreadSocket {
   #serve(socket: Socket, certificate: Uint8Array | null): void {
     if (!this.#isOpen) return void socket.destroy();
     const { post } = this.#context;
-    const ahead = this.#ahead = new ReadAhead(
-      socket,
-      () => this.#isOpen && post(ToMain.starved),
-    );
+    const ahead = this.#ahead = new ReadAhead(socket, {
+      onStarved: () => this.#isOpen && post(ToMain.starved),
+    });
     const fail = (error: Error) => this.#close(failureOf(error));
     this.#socket = socket;
     post(ToMain.secured, 0, certificate ?? undefined);
