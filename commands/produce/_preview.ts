@@ -44,7 +44,11 @@ export async function preview(
   );
   let count = 0;
   for await (const { records } of sources) {
-    for (let record; (record = await nextOf(records)) !== null; count++) {
+    for (
+      let record;
+      (record = await nextOf(context, records)) !== null;
+      count++
+    ) {
       const problem = check(record);
       if (problem !== null) {
         throw new ExitError(ExitCode.FAILED, `${records.place}: ${problem}`);
@@ -58,16 +62,18 @@ export async function preview(
   );
 }
 
-/** An oversized line is a rejected record, not wrong usage. */
+/** An oversized line is a rejected record. A line without an end is wrong usage, such as a wrong format. */
 async function nextOf(
+  { interrupted }: CommandContext,
   records: RecordSource["records"],
 ): Promise<InputRecord | null> {
   try {
     return await records.next();
   } catch (error) {
-    throw error instanceof TooLongError
-      ? new ExitError(ExitCode.FAILED, error.message)
-      : error;
+    const isRejected = error instanceof TooLongError && await error.findEnd();
+    // The interrupt may have truncated the line.
+    if (interrupted.aborted) return null;
+    throw isRejected ? new ExitError(ExitCode.FAILED, error.message) : error;
   }
 }
 

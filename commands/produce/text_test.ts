@@ -87,3 +87,44 @@ Deno.test("produce reports the file and line of invalid input", () =>
       /^kq produce: Cannot open "[^"]*lines-2": no such file/,
     );
   }));
+
+Deno.test("a dry run exits with 1 for an oversized record, and with 2 for input without a terminator", () =>
+  withTopic(async (broker, directory) => {
+    const path = `${directory}/lines`;
+    const cases: [
+      flags: string[],
+      limitBytes: number,
+      valueBytes: number,
+      exitCode: number,
+    ][] = [
+      [[], 100_000, 120_000, 1],
+      [[], 100_000, 400_000, 2],
+      [["-i", "ndjson"], 100_000, 400_000, 1],
+      [["-i", "ndjson"], 100_000, 900_000, 2],
+      // The topic's limit ends the buffering of these lines early.
+      [[], 20_000_000, 19_000_000, 1],
+      [[], 20_000_000, 22_000_000, 2],
+    ];
+    for (const [flags, limitBytes, valueBytes, wanted] of cases) {
+      await Deno.writeTextFile(
+        path,
+        `{"value":"${"x".repeat(valueBytes)}"}\n`.repeat(2),
+      );
+      const { exitCode, stderr } = await broker.kq([
+        ...["produce", "t", path, "--dry-run", ...flags],
+        ...["-X", `max.request.size=${limitBytes}`],
+      ]);
+      equal(exitCode, wanted, `${valueBytes} bytes: ${stderr}`);
+    }
+  }));
+
+Deno.test("a record may be much smaller than its line of JSON", () =>
+  withTopic(async (broker, directory) => {
+    const path = `${directory}/lines`;
+    const headers = Array(60_000).fill({ key: "a", value: "b" });
+    await Deno.writeTextFile(path, JSON.stringify({ value: "v", headers }));
+    const { exitCode, stderr } = await broker.kq(
+      ["produce", "t", path, "-i", "ndjson", "-X", "max.request.size=900000"],
+    );
+    equal(exitCode, 0, stderr);
+  }));

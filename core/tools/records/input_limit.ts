@@ -8,7 +8,7 @@ import { CHUNK_BYTES } from "./input_chunks.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { withAdminOf } from "../connection/connect.ts";
 
-/** Shorter input costs no lookup of the topic. */
+/** Shorter input costs no lookup of the topic, and may be verbose, as with many headers. */
 const FIRST_LIMIT_BYTES = 16 * MIB;
 const BACKSLASH = 0x5c;
 /** The most characters that encode one byte. JSON without escapes may hold base64. */
@@ -31,6 +31,8 @@ export function inputLimit(
   forms: readonly BytesForm[],
   findTopicLimit: () => Promise<TopicLimit | null>,
 ): TakeLimit {
+  const textBytesMax = recordBytesMax *
+    (forms.some((form) => form !== "raw") ? ESCAPE_EXPANSION : 1);
   const onExceeded: TakeLimit["onExceeded"] = async (unread) => {
     const expansion = forms.includes("json") && unread.includes(BACKSLASH)
       ? ESCAPE_EXPANSION
@@ -50,9 +52,10 @@ export function inputLimit(
   // The margin is for separators and field names.
   const limitOf = (bytes: number): TakeLimit => ({
     sizeBytes: bytes + CHUNK_BYTES,
+    searchBytes: textBytesMax + CHUNK_BYTES,
     onExceeded,
   });
-  return limitOf(Math.min(recordBytesMax, FIRST_LIMIT_BYTES));
+  return limitOf(Math.min(textBytesMax, FIRST_LIMIT_BYTES));
 }
 
 /** The topic's limit for a record; `null` if it is unknown, or applies only after compression. */

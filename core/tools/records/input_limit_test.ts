@@ -7,13 +7,13 @@ import { inputLimit } from "./input_limit.ts";
 Deno.test("an endless line is read only as far as a valid record could reach", async () => {
   for (
     const [form, text, topicBytes, readMiB] of [
-      ["raw", "x", null, 3],
-      ["base64", "x", null, 4],
-      ["hex", "0", null, 6],
-      ["json", "x", null, 4],
-      ["json", "\\u0000", null, 18],
-      ["json", "\\u0000", MIB, 6],
-      ["json", "\\u0000", 1000, 3],
+      ["raw", "x", null, 15],
+      ["base64", "x", null, 20],
+      ["hex", "0", null, 30],
+      ["json", "x", null, 20],
+      ["json", "\\u0000", null, 90],
+      ["json", "\\u0000", 4 * MIB, 24],
+      ["json", "\\u0000", 1000, 16],
     ] as const
   ) {
     const chunk = encodeUtf8(text.repeat(10_000));
@@ -23,7 +23,7 @@ Deno.test("an endless line is read only as far as a valid record could reach", a
       return Promise.resolve(chunk);
     };
     const limit = inputLimit(
-      3 * MIB,
+      15 * MIB,
       [form],
       () =>
         Promise.resolve(

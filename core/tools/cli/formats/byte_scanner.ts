@@ -10,6 +10,8 @@ export type ReadChunk = () => Promise<Uint8Array | null>;
 /** The size limit for a single read. */
 export interface TakeLimit {
   readonly sizeBytes: number;
+  /** How far `TooLongError.findEnd` searches. */
+  readonly searchBytes: number;
   /** Called when more than `sizeBytes` are unread. Returns the error message, or a higher limit. */
   readonly onExceeded: (unread: Uint8Array) => Promise<string | TakeLimit>;
 }
@@ -23,6 +25,9 @@ export interface Line {
   readonly end: number;
 }
 
+/** Whether a piece ends in this chunk. `sizeBytes` counts the piece up to the end of the chunk. */
+type EndsIn = (chunk: Uint8Array, sizeBytes: number) => boolean;
+
 const LINE_FEED = 10;
 const LINE_END = Uint8Array.of(LINE_FEED);
 
@@ -32,9 +37,14 @@ const RESERVED_MAX_BYTES = 128 * 1024 * 1024;
 
 /** The input exceeds the size limit. The caller knows its position. */
 export class TooLongError extends UsageError {
+  /** @param findEnd Discards more input, to learn whether the piece has an end. */
+  constructor(message: string, readonly findEnd: () => Promise<boolean>) {
+    super(message);
+  }
+
   /** The same error, with a location such as `line 3`. */
   at(place: string): TooLongError {
-    return new TooLongError(`${place}: ${this.message}`);
+    return new TooLongError(`${place}: ${this.message}`, this.findEnd);
   }
 }
 
@@ -106,6 +116,8 @@ export class ByteScanner {
   async until(
     mark: Uint8Array,
   ): Promise<{ bytes: Uint8Array; found: boolean }> {
+    const endsIn: EndsIn = (chunk) =>
+      indexOf(chunk, mark, 0, chunk.length) !== -1;
     let searched = 0;
     for (;;) {
       const at = indexOf(
@@ -120,7 +132,7 @@ export class ByteScanner {
         return { bytes, found: true };
       }
       searched = this.#size();
-      if (!await this.#fill()) {
+      if (!await this.#fill(endsIn)) {
         return { bytes: this.#take(this.#size()), found: false };
       }
     }
@@ -128,7 +140,9 @@ export class ByteScanner {
 
   /** Consumes `count` bytes; fewer only if the stream ends. */
   async exactly(count: number): Promise<Uint8Array> {
-    while (this.#size() < count && await this.#fill());
+    while (
+      this.#size() < count && await this.#fill((_, size) => size >= count)
+    );
     return this.#take(Math.min(count, this.#size()));
   }
 
@@ -154,7 +168,9 @@ export class ByteScanner {
         }
         count++;
       }
-      if (!await this.#fill()) return this.#take(count);
+      if (!await this.#fill((chunk) => !chunk.every(goesOn))) {
+        return this.#take(count);
+      }
     }
   }
 
@@ -170,13 +186,15 @@ export class ByteScanner {
   }
 
   /** A caller that needs more has found no end in the buffered bytes. */
-  async #fill(): Promise<boolean> {
+  async #fill(endsIn?: EndsIn): Promise<boolean> {
     if (this.#isEnded) return false;
     while (this.#limit !== null && this.#size() > this.#limit.sizeBytes) {
       const next = await this.#limit.onExceeded(
         this.#buffer.subarray(this.#position, this.#end),
       );
-      if (typeof next === "string") throw new TooLongError(next);
+      if (typeof next === "string") {
+        throw new TooLongError(next, () => this.#findEnd(endsIn));
+      }
       this.#limit = next;
     }
     let chunk = await this.#read();
@@ -190,6 +208,16 @@ export class ByteScanner {
     this.#end += chunk.length;
     this.#lineEnds = null;
     return true;
+  }
+
+  async #findEnd(endsIn?: EndsIn): Promise<boolean> {
+    for (let sizeBytes = this.#size(); sizeBytes <= this.#limit!.searchBytes;) {
+      const chunk = await this.#read();
+      if (chunk === null) return true;
+      sizeBytes += chunk.length;
+      if (endsIn?.(chunk, sizeBytes)) return true;
+    }
+    return false;
   }
 
   // Doubling keeps the cost of a large piece in proportion to its size, but the old buffers add up.
