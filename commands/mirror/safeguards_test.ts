@@ -154,3 +154,15 @@ testBothWays(
     match(stderr, /group g is further ahead on a .*\(t:0 at 1, not 0\)/);
   },
 );
+
+Deno.test("a check fails for a streams setting that the mirror has not copied", () =>
+  withSites(QUIET, async (world) => {
+    await world.a.write("t", ["both"]);
+    const mirror = world.start();
+    await world.caughtUp();
+    await mirror.stop();
+    await world.mirror("check");
+    await world.a.kq("config set group g streams.num.standby.replicas=1");
+    const { stdout } = await world.mirror("check --items", 1);
+    match(stdout, /streams.num.standby.replicas=1/);
+  }));
