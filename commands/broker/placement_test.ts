@@ -124,3 +124,14 @@ Deno.test("a restore counts only the space of brokers that get replicas", () =>
     await kq("backup restore --from /b --require-space");
     equal((await kq("consume t --count")).stdout, "1\n");
   }));
+
+Deno.test("a plan uses a cordoned broker that it names, and warns", () =>
+  withThreeNodes(async ({ kq, settled }) => {
+    await kq("topic create later --replica-assignment 1");
+    await kq("config set broker 3 cordoned.log.dirs=*");
+    const plan = await kq("reassign plan --topics later --brokers 3");
+    match(plan.stderr, /warning: broker 3 .* cordoned.log.dirs/);
+    await kq("config unset broker 3 cordoned.log.dirs");
+    await kq("reassign execute -", { stdin: plan.stdout });
+    deepEqual((await settled("later"))[0].replicas, [3]);
+  }));

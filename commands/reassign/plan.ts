@@ -32,8 +32,8 @@ import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
   type Placement,
   readPlacement,
-  withNamedTargets,
 } from "../../core/tools/reassignment/placement.ts";
+import { canTakeReplicas } from "../../core/replication/metadata/broker_eligibility.ts";
 import { formatReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
@@ -125,6 +125,7 @@ export default command({
         );
       }
       noteLeftOut(context, placement, isChosen);
+      warnOfUnreadyTargets(context, placement, holders ?? []);
       const factor = flags["replication-factor"] ?? null;
       const missed = chosen.find(({ isFixed, replicas }) =>
         isFixed && ((factor !== null && replicas.length !== factor) ||
@@ -139,9 +140,10 @@ export default command({
       const plan = withPlanErrors(() =>
         planReassignment(
           chosen,
-          withNamedTargets(placement, holders ?? []).map((each) => ({
+          placement.brokers.map((each) => ({
             ...each,
             place: flags["disable-rack-aware"] ? `${each.id}` : each.place,
+            isLive: each.isLive || holders?.includes(each.id) === true,
           })),
           {
             // An offline broker may come back, and keeps its replicas until then.
@@ -233,6 +235,23 @@ async function topicFilter(
   throw new UsageError(
     `${name}: topics: expected a list such as [{"topic":"orders"}]`,
   );
+}
+
+/** The plan uses these brokers anyway, because it may be executed later. */
+function warnOfUnreadyTargets(
+  { note }: CommandContext,
+  { statuses }: Placement,
+  named: readonly number[],
+): void {
+  for (const status of statuses) {
+    if (!named.includes(status.id) || canTakeReplicas(status, true)) continue;
+    const remedy = status.isOnline
+      ? "remove one of its log directories from cordoned.log.dirs"
+      : "start it";
+    note(
+      `warning: broker ${status.id} cannot take replicas now: ${remedy} before you execute the plan`,
+    );
+  }
 }
 
 function noteLeftOut(
