@@ -21,6 +21,7 @@ import {
   type Verdict,
 } from "../../core/platform/security/acl/decide.ts";
 import {
+  aclCodes,
   operations,
   patternTypes,
   permissions,
@@ -162,17 +163,7 @@ function reasonOf(verdict: Verdict): string {
       return "only super users may change the audit topic";
     case "noneAllows":
       return "no ACL allows it";
-    case "rule": {
-      const { pattern, rule } = verdict;
-      return ruleText({
-        resourceType: resourceTypes[pattern.resourceType],
-        resourceName: pattern.name,
-        resourcePatternType: patternTypes[pattern.patternType],
-        principal: rule.principal,
-        host: rule.host,
-        operation: operations[rule.operation],
-        permissionType: permissions[rule.permission],
-      });
-    }
+    case "rule":
+      return ruleText(aclCodes(verdict));
   }
 }

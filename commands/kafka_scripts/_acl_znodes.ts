@@ -9,13 +9,7 @@ import {
   matchesRule,
   type RuleFilter,
 } from "../../core/platform/security/acl/filter.ts";
-import {
-  isSameRule,
-  operations,
-  patternTypes,
-  permissions,
-  resourceTypes,
-} from "../../core/platform/security/acl/rule.ts";
+import { aclCodes, isSameRule } from "../../core/platform/security/acl/rule.ts";
 import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -111,16 +105,6 @@ function adminOf(store: AclStore): AclAdmin {
       return [];
     },
     describeAcls: (filter) =>
-      Promise.resolve(
-        matching(ruleFilter(filter)).map(({ pattern, rule }) => ({
-          resourceType: resourceTypes[pattern.resourceType],
-          resourceName: pattern.name,
-          resourcePatternType: patternTypes[pattern.patternType],
-          principal: rule.principal,
-          host: rule.host,
-          operation: operations[rule.operation],
-          permissionType: permissions[rule.permission],
-        })),
-      ),
+      Promise.resolve(matching(ruleFilter(filter)).map(aclCodes)),
   };
 }

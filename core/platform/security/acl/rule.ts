@@ -4,6 +4,8 @@
 //
 // Source: Kafka protocol guide; KIP-140, KIP-290 (prefixes), KIP-373 (users).
 
+import type { CreateAclsRequest } from "../../wire/kafka/messages/create_acls.ts";
+
 /** The operations on a resource; `All` includes every one of them. */
 export const operations = {
   All: 2,
@@ -124,6 +126,21 @@ function plainText(text: string): string {
 /** `TRANSACTIONAL_ID`, as Kafka prints the words. */
 export function inCapitals(word: string): string {
   return word.replace(/(?<=[a-z])(?=[A-Z])/g, "_").toUpperCase();
+}
+
+/** An ACL with the protocol's codes in place of names. */
+export function aclCodes(
+  { pattern, rule }: { readonly pattern: ResourcePattern; readonly rule: Rule },
+): CreateAclsRequest["creations"][number] {
+  return {
+    resourceType: resourceTypes[pattern.resourceType],
+    resourceName: pattern.name,
+    resourcePatternType: patternTypes[pattern.patternType],
+    principal: rule.principal,
+    host: rule.host,
+    operation: operations[rule.operation],
+    permissionType: permissions[rule.permission],
+  };
 }
 
 export function isSameRule(a: Rule, b: Rule): boolean {
