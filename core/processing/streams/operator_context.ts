@@ -41,6 +41,8 @@ export interface EventTimeOptions {
   readonly advanceMs?: number;
   /** For an operator that holds results back: the watermark has advanced its time. */
   readonly onAdvance?: (nowMs: number) => void;
+  /** For fixed windows: only a filtered backfill keeps the watermark below this time. */
+  readonly onEarlyClose?: (timeMs: number) => void;
 }
 
 /** A processor's context inside the library. */

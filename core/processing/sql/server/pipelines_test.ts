@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { ConfigResourceType } from "../../../client/admin.ts";
+import { sum } from "../../../platform/base/sum.ts";
 import { DAY_MS } from "../../../platform/base/units.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import {
@@ -374,5 +375,48 @@ for (const [name, backfill] of Object.entries(BACKFILLS)) {
     const { rows, dropped } = await pull("n");
     equal(dropped, undefined);
     ok(holds ? rows.length === 0 : rows.length >= 15, `${rows.length} windows`);
+  });
+}
+
+for (
+  const [window, emit, copies] of [
+    ["TUMBLING (SIZE 1 SECOND", "FINAL", 1],
+    ["HOPPING (SIZE 2 SECONDS, ADVANCE BY 1 SECOND", "FINAL", 2],
+    ["TUMBLING (SIZE 1 SECOND", "CHANGES", 1],
+    ["SESSION (1 SECOND", "FINAL", 1],
+  ] as const
+) {
+  test(`the first match of a long backfill counts in ${window}) with EMIT ${emit}`, async ({ run, pull, restart }) => {
+    await run(
+      `CREATE STREAM live AS SELECT * FROM orders WHERE item = 'a';
+      CREATE TABLE n AS SELECT item, COUNT(*) c FROM live WINDOW ${window}, GRACE PERIOD 0 SECONDS) GROUP BY item EMIT ${emit};`,
+    );
+    for (let step = 1; step <= 100; step++) {
+      const item = step === 90 ? "a" : "b";
+      await run(
+        `INSERT INTO orders (ROWTIME, id, item) VALUES (${
+          step * 100
+        }, 'd', '${item}'); ${order(100_000 + step * 250)}`,
+        200,
+      );
+    }
+    await restart();
+    await run(order(200_000), 10_000);
+    const { rows, dropped } = await pull("n");
+    equal(dropped, undefined);
+    // The last row's window is still open.
+    equal(
+      sum(rows.map((row) => Number(row.split(",").at(-1)))),
+      emit === "FINAL" ? 101 * copies : 102,
+    );
+    if (emit !== "FINAL") return;
+    await run(
+      "CREATE STREAM results (c BIGINT) WITH (kafka_topic='N', value_format='JSON');",
+    );
+    equal(
+      (await pull("results")).rows.length,
+      rows.length,
+      "each window is emitted once",
+    );
   });
 }

@@ -72,7 +72,9 @@ class AggregateWindows<K, V, A>
     const closeMs = this.#time.observe(record.timestampMs) - graceMs;
     if (this.#results.areDue(closeMs)) this.#giveOut(record, closeMs);
     for (const startMs of windowStarts(this.#windows, record.timestampMs)) {
-      if (startMs + sizeMs > closeMs) this.#add(record, startMs);
+      const isOpen = startMs + sizeMs > closeMs &&
+        !this.#results.early.has(startMs);
+      if (isOpen) this.#add(record, startMs);
       else this.#context.drop("late");
     }
   }

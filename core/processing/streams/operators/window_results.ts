@@ -9,6 +9,7 @@ import type { Stamped } from "../stores/store_context.ts";
 import type { WindowStore } from "../stores/window_store.ts";
 import type { OldValues } from "./aggregate_stream.ts";
 import { ALL_CLOSED_MS, ClosedWindows } from "./closed_windows.ts";
+import { EarlyWindows } from "./early_windows.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
 
 export interface WindowResultsOptions extends Emit, OldValues {
@@ -26,6 +27,7 @@ type Headers<K> = Pick<Message<K, unknown>, "headers">;
 export class WindowResults<K, A> {
   /** Whether they wait until their windows have closed. */
   readonly areLate: boolean;
+  readonly early: EarlyWindows;
   readonly #context: OperatorContext<Windowed<K>, Update<A>>;
   readonly #windows: WindowStore<K, A>;
   readonly #lengthMs: number;
@@ -38,6 +40,7 @@ export class WindowResults<K, A> {
     { emit, store, lengthMs, sendsOld }: WindowResultsOptions,
   ) {
     this.areLate = emit === "close";
+    this.early = new EarlyWindows(context, store);
     this.#context = context;
     this.#windows = windows;
     this.#lengthMs = lengthMs;
@@ -73,10 +76,13 @@ export class WindowResults<K, A> {
     const onAdvance = (nowMs: number): void => {
       if (this.areDue(nowMs - graceMs)) onDue(nowMs - graceMs);
     };
-    const time = this.#context.eventTime({
+    const time: EventTime = this.#context.eventTime({
       spanMs: this.#lengthMs + graceMs,
       advanceMs,
       onAdvance: this.areLate ? onAdvance : undefined,
+      onEarlyClose: this.areLate && advanceMs !== undefined
+        ? (timeMs) => this.#emitEarly(time.nowMs, timeMs - graceMs, advanceMs)
+        : undefined,
     });
     if (this.areLate) this.#context.atEnd(() => onDue(ALL_CLOSED_MS));
     return time;
@@ -103,8 +109,28 @@ export class WindowResults<K, A> {
     [fromMs, toMs]: readonly [number, number],
     closeMs: number,
   ): void {
+    this.#emit({ headers }, fromMs, toMs);
+    this.#closed.done(closeMs);
+  }
+
+  /** Emits the windows that begin after the watermark, and end by `closeMs`. */
+  #emitEarly(watermarkMs: number, closeMs: number, advanceMs: number): void {
+    const { early } = this;
+    const emittedMs = Math.max(this.lastCloseMs - this.#lengthMs, -1);
+    const continues = early.toMs > emittedMs;
+    const afterMs = continues ? early.toMs : Math.max(watermarkMs, emittedMs);
+    const toMs = Math.floor((closeMs - this.#lengthMs) / advanceMs) * advanceMs;
+    const firstMs = toMs > afterMs ? this.#emit({}, afterMs + 1, toMs) : null;
+    if (firstMs !== null) early.extend(toMs, continues ? undefined : firstMs);
+  }
+
+  /** @returns The earliest start of the emitted windows; `null` if there were none. */
+  #emit({ headers }: Headers<K>, fromMs: number, toMs: number): number | null {
+    let firstMs: number | null = null;
     for (const [key, entry] of this.#windows.all(fromMs, toMs)) {
       const { startMs, value, timestampMs } = entry;
+      if (this.early.has(startMs)) continue;
+      firstMs = Math.min(firstMs ?? startMs, startMs);
       this.#context.forward({
         key: { key, startMs, endMs: startMs + this.#lengthMs },
         value: { value, old: null, isLatest: true },
@@ -112,6 +138,6 @@ export class WindowResults<K, A> {
         headers,
       });
     }
-    this.#closed.done(closeMs);
+    return firstMs;
   }
 }

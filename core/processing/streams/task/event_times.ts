@@ -22,6 +22,9 @@ export const MetadataKey = {
   filteredAt: "kq:filtered-at",
   /** Present if a task of a pipeline has ever written a record. */
   hasOutput: "kq:output",
+  /** With a store's name: see `EarlyWindows`. */
+  earlyFrom: "kq:early-from:",
+  earlyTo: "kq:early-to:",
   /** The prefix for each operator that has seen a timestamp beyond the watermark. */
   waiting: "kq:waiting:",
 } as const;
@@ -99,6 +102,14 @@ export class EventTimes {
       if (time.nowMs === beforeMs) continue;
       time.options.onAdvance?.(time.nowMs);
       flush();
+    }
+  }
+
+  /** Does nothing if another operator holds results back, which could then be late. */
+  closeEarly(timeMs: number): void {
+    if (this.closingMs === null) return;
+    for (const { options, highestMs } of this.#times) {
+      options.onEarlyClose?.(Math.min(highestMs, timeMs));
     }
   }
 

@@ -283,14 +283,23 @@ class TaskRun implements Task, NodeHost {
     ) this.flush();
   }
 
+  closeEarly(timeMs: number): void {
+    this.flush();
+    if (this.hasPending) return;
+    this.#eventTimes.closeEarly(timeMs);
+    this.#stores.flush();
+  }
+
   eventTime(
     node: string,
-    { onAdvance, ...options }: EventTimeOptions,
+    { onAdvance, onEarlyClose, ...options }: EventTimeOptions,
   ): EventTime {
     return this.#eventTimes.add(node, {
       ...options,
       onAdvance: onAdvance &&
         ((nowMs) => this.#runFree(node, nowMs, () => onAdvance(nowMs))),
+      onEarlyClose: onEarlyClose &&
+        ((timeMs) => this.#runFree(node, timeMs, () => onEarlyClose(timeMs))),
     }, this.watermarkMs);
   }
 

@@ -66,6 +66,8 @@ export interface Task {
   restoreWatermark(timeMs: number): void;
   /** Raises the watermark, and emits the windows that close: now, or at the next flush. */
   advanceWatermark(timeMs: number): void;
+  /** Emits the fixed windows between the watermark and a time. Older windows stay open. */
+  closeEarly(timeMs: number): void;
 
   /** Applies records of a store's changelog to the store, in order. */
   restore(store: string, records: readonly InputRecord[]): void;

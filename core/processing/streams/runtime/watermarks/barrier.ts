@@ -36,6 +36,8 @@ export class Barrier {
     readonly upstream: Upstream,
     since: Snapshot | null,
     now: Snapshot,
+    /** Whether it leaves out sources that may still write old records, and so is no watermark. */
+    readonly isEarly: boolean = false,
   ) {
     this.since = since;
     this.position = now;
@@ -115,7 +117,7 @@ export function barrierPastFilters(
   });
   return sources.length === upstream.sources.length
     ? null
-    : new Barrier({ ...upstream, sources }, since, now);
+    : new Barrier({ ...upstream, sources }, since, now, true);
 }
 
 /**

@@ -1,5 +1,5 @@
 // Measures for how long a task has kept reading records without writing any, as behind a
-// WHERE that removes them all. Such records do not hold the windows of later queries.
+// WHERE that removes them all. Such records do not hold the newer fixed windows of later queries.
 
 /** Far above the idle time of a partition: a selective filter often passes nothing for a second. */
 export const FILTERED_MS = 10_000;

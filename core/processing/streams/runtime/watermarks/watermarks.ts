@@ -436,15 +436,19 @@ export class Watermarks {
     while (snapshots.length > 0 && hasPassed(snapshots[0])) {
       highestMs.set(snapshots.shift()!, engine.highestMs);
     }
-    let watermarkMs = -1;
+    let watermarkMs = -1, earlyMs = -1;
     while (barriers[0]?.hasArrived && hasPassed(barriers[0].position)) {
-      watermarkMs = Math.max(
-        watermarkMs,
-        watermarkOf(barriers.shift()!, task, pending),
-      );
+      const barrier = barriers.shift()!;
+      const timeMs = watermarkOf(barrier, task, pending);
+      if (barrier.isEarly) earlyMs = Math.max(earlyMs, timeMs);
+      else watermarkMs = Math.max(watermarkMs, timeMs);
     }
     if (watermarkMs > engine.watermarkMs) {
       engine.advanceWatermark(watermarkMs);
+      task.hasChanged = true;
+    }
+    if (earlyMs > engine.watermarkMs && engine.closingMs !== null) {
+      engine.closeEarly(earlyMs);
       task.hasChanged = true;
     }
     if (!this.#windowed.includes(task.subtopology)) return;
