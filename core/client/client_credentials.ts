@@ -114,17 +114,17 @@ function gssapiLogin(config: LoginConfig): OwnLogin {
   const line = keytab === null ? config[key] : null;
   const entry = line && parseJaasLine(line.reveal(), key);
   if (config["sasl.username"] || entry && entry.module !== KERBEROS_MODULE) {
-    const others = [...CLIENT_MECHANISMS, MSK_MECHANISM].filter((each) =>
-      each !== "GSSAPI"
+    throw mechanismError(
+      `does not use ${
+        config["sasl.username"] ? "sasl.username" : entry!.module
+      }`,
     );
-    throw new ConfigError(
-      `sasl.mechanism: expected one of ${
-        others.join(", ")
-      }, got GSSAPI (Kerberos), which is also the default, ` +
-        `and does not use ${
-          config["sasl.username"] ? "sasl.username" : entry!.module
-        }`,
-      { key: "sasl.mechanism" },
+  }
+  const wantsKerberos = entry || keytab || config["sasl.mechanisms"] ||
+    config["sasl.kerberos.service.name"] || config["sasl.kerberos.principal"];
+  if (!wantsKerberos) {
+    throw mechanismError(
+      "has no settings here; to use Kerberos, set sasl.kerberos.service.name=kafka",
     );
   }
   if (entry === null && keytab === null) return defaultKerberosLogin(config);
@@ -134,6 +134,19 @@ function gssapiLogin(config: LoginConfig): OwnLogin {
     ticketCache: null,
   };
   return kerberosLogin(credentials, serviceNameOf(config, entry?.options));
+}
+
+/** GSSAPI is the default, so the user has most likely forgotten to select a mechanism. */
+function mechanismError(reason: string): ConfigError {
+  const others = [...CLIENT_MECHANISMS, MSK_MECHANISM].filter((each) =>
+    each !== "GSSAPI"
+  );
+  return new ConfigError(
+    `sasl.mechanism: expected one of ${
+      others.join(", ")
+    }, got GSSAPI (Kerberos), which is also the default, and ${reason}`,
+    { key: "sasl.mechanism" },
+  );
 }
 
 /** @param options The options of the JAAS line. Java's settings override them, and they override librdkafka's. */

@@ -127,6 +127,8 @@ Deno.test("GSSAPI rejects passwords, and incomplete or conflicting JAAS options"
         { "sasl.jaas.config": "a.ScramLoginModule required;" },
         /sasl.mechanism: .*does not use a.ScramLoginModule/,
       ],
+      [{}, /ConfigError: sasl.mechanism: .*has no settings/],
+      [{ "sasl.password": "b" }, /ConfigError: sasl.mechanism: /],
       [jaas('keyTab="a.keytab"'), /expected useKeyTab=true/],
       [{
         ...jaas("useTicketCache=true serviceName=a"),

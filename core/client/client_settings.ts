@@ -116,7 +116,14 @@ export function readClientConfig<T extends ConfigRows>(
 ): RowValues<T> {
   const settings = configMap(texts);
   checkSecuritySwitches(settings);
-  return readConfig(table, settings);
+  // Only the alias has no default, so it shows that the user has selected GSSAPI.
+  const mechanism = settings.get("sasl.mechanism");
+  return readConfig(
+    table,
+    mechanism
+      ? new Map([["sasl.mechanisms", mechanism], ...settings])
+      : settings,
+  );
 }
 
 /**

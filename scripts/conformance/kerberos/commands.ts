@@ -130,6 +130,7 @@ Deno.test("commands authenticate with Kerberos", { ignore }, async (t) => {
       ...`mirror start --from localhost:${site.port} --to ${address} --topics orders`
         .split(" "),
       "--set=source.security.protocol=SASL_PLAINTEXT",
+      "--set=source.sasl.kerberos.service.name=kafka",
       "--set=target.security.protocol=SASL_PLAINTEXT",
       `--set=target.sasl.jaas.config=${realm.jaas("bob")}`,
     ]);

@@ -60,10 +60,15 @@ Deno.test("Kerberos errors have a remedy", { ignore }, async (t) => {
   });
   for (
     const [name, settings, pattern, env] of [
-      ["no ticket", {}, /no Kerberos ticket in FILE:\S+: run kinit/],
+      ["no mechanism", {}, /sasl.mechanism: expected one of/],
+      [
+        "no ticket",
+        { "sasl.mechanism": "GSSAPI" },
+        /no Kerberos ticket in FILE:\S+: run kinit/,
+      ],
       [
         "an expired ticket",
-        {},
+        { "sasl.mechanism": "GSSAPI" },
         /ticket of alice@EXAMPLE.COM in \S+ has expired: run kinit/,
         expired,
       ],

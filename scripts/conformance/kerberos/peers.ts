@@ -63,7 +63,11 @@ Deno.test("kq authenticates to Apache Kafka", { ignore }, async () => {
     }),
   );
   equal(
-    await outputOf(site.kq(read, {}, { env: site.realm.kinit("alice") })),
+    await outputOf(
+      site.kq(read, { "sasl.mechanism": "GSSAPI" }, {
+        env: site.realm.kinit("alice"),
+      }),
+    ),
     "one\n",
   );
   match((await site.kq(read, site.as("bob"))).err, /No permission/);
