@@ -4,6 +4,7 @@
 import type { CommandContext } from "../cli/command.ts";
 import type { FlagRows, FlagValues } from "../cli/args/flags.ts";
 import { readWholeFile } from "../cli/read_whole_file.ts";
+import { kerberosWarnings } from "../../platform/security/kerberos/super_users.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import {
   loadBrokerConfig,
@@ -159,6 +160,7 @@ function machineConfig(
       : [...container.remarks, ...checkIgnoredVariables(container, loaded)],
     ...agentWarnings((name) => process.env(name)),
     ...loaded.doubts,
+    ...kerberosWarnings(loaded),
   ];
   return { ...loaded, doubts, container };
 }

@@ -75,12 +75,20 @@ export function hasSignedTokenSetting(
 
 /** The listeners that enable OAUTHBEARER. */
 export function bearerListeners(
+  settings: Omit<SaslSettings, "jaas">,
+): BrokerListener[] {
+  return listenersWith(settings, MECHANISM);
+}
+
+/** The listeners that enable a SASL mechanism. */
+export function listenersWith(
   { config, texts }: Omit<SaslSettings, "jaas">,
+  mechanism: string,
 ): BrokerListener[] {
   return listenersOf(config).filter(({ name, securityProtocol }) =>
     securityProtocol.startsWith("SASL_") &&
     configOfListener(config, texts, name)["sasl.enabled.mechanisms"]
-      .includes(MECHANISM)
+      .includes(mechanism)
   );
 }
 
