@@ -503,6 +503,7 @@ function rulesOf(config: CoordinatorConfig, logins?: SaslUsers): Rules {
         : ["x509"],
       ...logins === undefined ? [] : ["sasl"],
     ],
+    saslUsers: [...logins?.users.keys() ?? []],
     txnMaxBytes: 2 * config["jute.maxbuffer"],
   };
 }

@@ -65,7 +65,7 @@ export function resolveAcl(
   path: string,
   acl: readonly Acl[] | null,
   identities: readonly Identity[],
-  { furtherSchemes }: Pick<Rules, "furtherSchemes"> = DEFAULT_RULES,
+  rules: AclRules = DEFAULT_RULES,
 ): readonly Acl[] {
   const resolved: Acl[] = [];
   for (const entry of withoutRepeats(acl ?? [])) {
@@ -75,7 +75,7 @@ export function resolveAcl(
       const proven = identities.filter(isProven);
       if (proven.length === 0) throw new ZkError("INVALID_ACL", path);
       for (const each of proven) resolved.push({ perms, id: each });
-    } else if (isValid(id, furtherSchemes)) {
+    } else if (isValid(id, rules)) {
       resolved.push(entry);
     } else throw new ZkError("INVALID_ACL", path);
   }
@@ -174,9 +174,11 @@ function matches(identity: Identity, named: Identity): boolean {
   return network !== null && address !== null && inNetwork(address, network);
 }
 
+type AclRules = Pick<Rules, "furtherSchemes" | "saslUsers">;
+
 function isValid(
   { scheme, id }: Identity,
-  furtherSchemes: readonly string[],
+  { furtherSchemes, saslUsers = [] }: AclRules,
 ): boolean {
   if (scheme !== "ip" && !furtherSchemes.includes(scheme)) return false;
   switch (scheme) {
@@ -185,11 +187,11 @@ function isValid(
     case "ip":
       return parseNetwork(id) !== null;
     case "sasl":
-      // A name with a realm is a Kerberos principal: NAME[/HOST]@REALM.
-      return !id.includes("@") || /^[^/@]*(\/[^/@]*)?@[^/@]*$/.test(id);
+      // An unknown name with a realm is a Kerberos principal: NAME[/HOST]@REALM.
+      return saslUsers.includes(id) || !id.includes("@") ||
+        /^[^/@]*(\/[^/@]*)?@[^/@]*$/.test(id);
     case "x509":
-      // A distinguished name starts with an attribute, such as CN=.
-      return /^(\s*[\w.]+\s*=|$)/.test(id);
+      return true;
     default:
       return false;
   }

@@ -95,19 +95,18 @@ Deno.test("authenticate() identifies a client, and the super user by digest", ()
   }
 });
 
-Deno.test("resolveAcl() rejects malformed principals and subjects", () => {
+Deno.test("resolveAcl() rejects malformed principals, unless they are users", () => {
   const resolve = (scheme: string, id: string) =>
     resolveAcl("/a", [{ perms: 31, id: { scheme, id } }], [], {
       furtherSchemes: ["sasl", "x509"],
+      saslUsers: ["app@corp/eu"],
     });
-  for (const id of ["ann", "kafka/host", "kafka/host@REALM"]) {
+  equal(resolve("x509", "ann").length, 1);
+  for (const id of ["ann", "app@corp/eu", "kafka/host", "kafka/host@REALM"]) {
     equal(resolve("sasl", id).length, 1);
   }
   for (
-    const [scheme, id] of [["sasl", "a@B@C"], ["sasl", "a@B/c"], [
-      "x509",
-      "ann",
-    ], ["", ""]]
+    const [scheme, id] of [["sasl", "a@B@C"], ["sasl", "a@B/c"], ["", ""]]
   ) {
     throws(() => resolve(scheme, id), { errorName: "INVALID_ACL" }, id);
   }

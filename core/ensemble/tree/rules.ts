@@ -13,6 +13,8 @@ export interface Rules {
    * disabled, `x509` if clients present certificates, and `sasl` if they use SASL.
    */
   readonly furtherSchemes: readonly string[];
+  /** The users of the JAAS file, whom ACLs may name whatever their form. */
+  readonly saslUsers?: readonly string[];
   /** The maximum transaction size: servers would not read a larger one. */
   readonly txnMaxBytes: number;
 }

@@ -137,9 +137,14 @@ export function loadCoordinatorConfig(
   const config = readConfig(coordinatorConfig, read, { positions });
   check(config, positions);
   doubts.push(...doubtful(servers));
+  // JVM flags without the prefix only tune, and kq 0.12 started with them.
+  const isTuningFlag = (key: string): boolean =>
+    sources.properties?.some((flag) => flag.key === key) ?? false;
   const [remark] = [
     ...doubts,
-    ...withoutEffect.map((key) => `${key}: without effect in kq`),
+    ...withoutEffect.filter((key) => !isTuningFlag(key)).map((key) =>
+      `${key}: without effect in kq`
+    ),
   ];
   if (sources.strict && remark !== undefined) {
     throw new ConfigError(`${remark} (--strict rejects it)`);

@@ -259,3 +259,13 @@ Deno.test("a malformed system property is corrected with a warning, as in Java",
   ], [false, 10_000, 0]);
   equal(doubts.length, 3);
 });
+
+Deno.test("--strict only reports a JVM flag that has no prefix and no effect", () => {
+  const loadFlag = (key: string) =>
+    loadCoordinatorConfig({
+      properties: [{ key, text: "true", source: "JVMFLAGS" }],
+      strict: true,
+    });
+  deepEqual(loadFlag("leader.nodelay").withoutEffect, ["leader.nodelay"]);
+  throws(() => loadFlag("zookeeper.leader.nodelay"), /--strict rejects it/);
+});
