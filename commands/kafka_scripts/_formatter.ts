@@ -6,6 +6,7 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
+import { wantsLegacyOutput } from "./_legacy_output.ts";
 import { type MessageFormat, messageFormat } from "./_message_format.ts";
 import { offsetsFormat, offsetsTextFormat } from "./_offsets_format.ts";
 import { text, texts } from "./_script.ts";
@@ -33,7 +34,8 @@ export function formatOf(
 ): MessageFormat {
   const formatter = flags.formatter?.split(/[.$]/).at(-1);
   if (formatter === "OffsetsMessageFormatter") {
-    return flags.formatter!.startsWith("kafka.coordinator.")
+    return flags.formatter!.startsWith("kafka.coordinator.") &&
+        wantsLegacyOutput(context)
       ? offsetsTextFormat
       : offsetsFormat;
   }

@@ -51,7 +51,7 @@ export async function describeQuotas(
   { out }: CommandContext,
   admin: Admin,
   entities: readonly Entity[],
-  isByZookeeper: boolean,
+  isLegacy: boolean,
 ): Promise<void> {
   const zookeeperLines = new Map<string, string[]>();
   const addToLine = (entity: readonly Entity[], items: readonly string[]) => {
@@ -67,7 +67,7 @@ export async function describeQuotas(
         )
       );
     if (!isMatch) continue;
-    if (isByZookeeper) {
+    if (isLegacy) {
       addToLine(
         entities.map(({ type }) => ({
           type,
@@ -102,7 +102,7 @@ export async function describeQuotas(
     const credentials = user.credentials.map(({ mechanism, iterations }) =>
       `${mechanism}=iterations=${iterations}`
     );
-    if (isByZookeeper) {
+    if (isLegacy) {
       addToLine([{ type, name: user.name }], credentials);
       continue;
     }

@@ -1,6 +1,6 @@
 // The --zookeeper flag of Kafka's scripts before 3.0, which older health checks, init
 // containers and Testcontainers still pass. kq looks up a broker there and sends its
-// requests to that broker, so ACLs apply. The output is that of Kafka 2.8.
+// requests to that broker, so ACLs apply.
 
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";

@@ -23,6 +23,7 @@ import {
 import { actionOf, on, text, texts } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
 import { errorNameOf } from "../../core/tools/cli/java_exception.ts";
+import { wantsLegacyOutput } from "./_legacy_output.ts";
 import { alterConfigs } from "./_alter_configs.ts";
 
 /** By entity type: the resource type, and the source of its own settings. */
@@ -82,7 +83,10 @@ const FLAGS = {
   ...serverOrZookeeperFlags,
 } as const;
 
-type Flags = FlagValues<typeof FLAGS>;
+type Flags = FlagValues<typeof FLAGS> & {
+  /** Whether the output is that of Kafka 2.8. */
+  readonly isLegacy: boolean;
+};
 
 export default command({
   args: [],
@@ -90,7 +94,10 @@ export default command({
   examples: [
     "kq kafka-configs.sh --bootstrap-server localhost:9092 --alter --topic orders --add-config retention.ms=3600000",
   ],
-  async run(context, { flags, argv = [] }) {
+  async run(context, { flags: given, argv = [] }) {
+    const isLegacy = given.zookeeper !== undefined &&
+      wantsLegacyOutput(context);
+    const flags = { ...given, isLegacy };
     const action = actionOf(flags, ["describe", "alter"]);
     const entities = entitiesOf(flags, argv);
     const hasQuotas = entities.every(({ type }) =>
@@ -133,12 +140,7 @@ export default command({
         return await context.out.line(completion(entities, flags));
       }
       await (hasQuotas
-        ? describeQuotas(
-          context,
-          admin,
-          entities,
-          flags.zookeeper !== undefined,
-        )
+        ? describeQuotas(context, admin, entities, isLegacy)
         : describe(context, admin, entities[0], flags));
     }).catch((error) => {
       // Kafka's tool adds its arguments, which may contain a password.
@@ -236,7 +238,7 @@ async function alter(
 }
 
 function completion(entities: readonly Entity[], flags: Flags): string {
-  if (flags.zookeeper !== undefined) {
+  if (flags.isLegacy) {
     return `Completed updating config for entity: ${
       zookeeperEntityText(entities)
     }.`;
@@ -251,7 +253,7 @@ async function describe(
   { out }: CommandContext,
   admin: Admin,
   { type, name }: Entity,
-  { all: isAll, zookeeper }: Flags,
+  { all: isAll, isLegacy }: Flags,
 ): Promise<void> {
   const [resourceType, ownSource] = RESOURCES[type];
   const kind = type.slice(0, -1);
@@ -271,7 +273,7 @@ async function describe(
     const shown = entries.filter(({ source }) =>
       isAll || name === "" || source === ownSource
     ).sort((a, b) => a.name < b.name ? -1 : 1);
-    if (zookeeper !== undefined && !isAll) {
+    if (isLegacy && !isAll) {
       const entity = zookeeperEntityText([{ type, name: name || null }]);
       await out.line(
         `Configs for ${entity} are ${

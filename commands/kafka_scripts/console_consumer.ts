@@ -33,6 +33,7 @@ import {
   errorNameOf,
   exceptionText,
 } from "../../core/tools/cli/java_exception.ts";
+import { DeniedTopicError } from "../../core/client/group/denied_topics.ts";
 import { clientDenial, CONSUMER_FAILURE, watchRetries } from "./_failures.ts";
 import { serverOrZookeeperFlags, withBootstrapServer } from "./_zookeeper.ts";
 
@@ -105,6 +106,8 @@ export default command({
     const commits =
       (config.get("enable.auto.commit") ?? String(config.has("group.id"))) ===
         "true";
+    const exitsIfDenied =
+      config.get("throw.on.denied.topic")?.trim().toLowerCase() === "true";
     config.set("throw.on.denied.topic", "true");
     // Only what has been printed is committed.
     config.set("enable.auto.commit", "false");
@@ -133,7 +136,7 @@ export default command({
           onLost: () => loop.printed.clear(),
         });
       }
-      await loop.run(flags, format);
+      await loop.run(flags, format, exitsIfDenied);
     } catch (error) {
       if (errorNameOf(error) === null) throw error;
       const topic = flags.topic ?? flags.include!;
@@ -214,6 +217,7 @@ class PrintLoop {
   async run(
     flags: Flags,
     format: MessageFormat,
+    exitsIfDenied: boolean,
   ): Promise<void> {
     const { out, interrupted, fail, host: { clock } } = this.#context;
     const limitOf = (value = -1) => value < 0 ? Infinity : value;
@@ -223,6 +227,7 @@ class PrintLoop {
     ];
     let deadlineMs = clock.monotonicMs() + idleMs;
     let commitAtMs = 0;
+    let hasReportedDenial = false;
     interrupted.addEventListener("abort", () => this.#consumer.wakeup());
     while (this.count < countMax && !interrupted.aborted) {
       const waitMs = deadlineMs - clock.monotonicMs();
@@ -247,11 +252,15 @@ class PrintLoop {
       const chunks = await this.#consumer.poll(
         waitMs > 0 ? Math.min(POLL_MS, waitMs) : GRACE_POLL_MS,
       ).catch((error) => {
-        const isHidden = errorNameOf(error) === "TOPIC_AUTHORIZATION_FAILED" &&
-          this.#consumer.assignment.length === 0;
-        if (!isHidden || idleMs === Infinity) throw error;
-        // Scripts rely on the exit code 0 of --timeout-ms, which Kafka's tool has here too.
-        fail(`ERROR ${exceptionText(clientDenial(error, flags.topic!))}`);
+        if (exitsIfDenied || !(error instanceof DeniedTopicError)) throw error;
+        // A script may add the ACL, or create the topic, after it has started the consumer.
+        if (hasReportedDenial) return [];
+        hasReportedDenial = true;
+        fail(
+          `ERROR ${
+            exceptionText(clientDenial(error, flags.topic!))
+          }. The consumer keeps waiting; to exit, pass --command-property throw.on.denied.topic=true`,
+        );
         return [];
       });
       if (chunks.length > 0) {

@@ -20,8 +20,13 @@ import { kafkaScripts } from "./mod.ts";
 
 await loadLazyModules();
 
-async function script(world: BrokerWorld, line: string, stdin = "") {
-  const process = new FakeProcess({ stdin });
+async function script(
+  world: BrokerWorld,
+  line: string,
+  stdin = "",
+  env: Record<string, string> = {},
+) {
+  const process = new FakeProcess({ stdin, env });
   const words = [
     ...line.split(" "),
     ...line.includes("zk:2181")
@@ -87,7 +92,7 @@ Deno.test("a script exits with 1 on every failure, and names Java's exception", 
     match(long.err, /RecordTooLargeException: .*max\.request\.size/);
   }));
 
-Deno.test("the flags and classes of older Kafka give its output", () =>
+Deno.test("with KQ_LEGACY_OUTPUT, the flags and classes of older Kafka give its output", () =>
   withBrokers(1, async (world) => {
     const topics = "kafka-topics.sh --zookeeper zk:2181 --topic t";
     const configs = "kafka-configs.sh --zookeeper zk:2181";
@@ -140,7 +145,9 @@ Deno.test("the flags and classes of older Kafka give its output", () =>
         [`${topics} --delete`, /^Topic t is marked for deletion\.\n$/],
       ] as const
     ) {
-      const { code, out, err } = await script(world, line, "one\n");
+      const { code, out, err } = await script(world, line, "one\n", {
+        KQ_LEGACY_OUTPUT: "true",
+      });
       equal(code, 0, `${line}: ${err}`);
       match(out, expected);
     }
@@ -157,6 +164,7 @@ Deno.test("ACLs that are written to the ensemble take effect, and only a denial 
       /^Adding ACLs .*\nCurrent ACLs .*permissionType=DENY/s,
     );
     const read = "kafka-console-consumer.sh --topic t";
+    const waiting = script(world, `${read} --from-beginning --max-messages 1`);
     const denial =
       /TopicAuthorizationException: Not authorized to access topics: \[t\]/;
     for (
@@ -167,7 +175,7 @@ Deno.test("ACLs that are written to the ensemble take effect, and only a denial 
           /TopicAuthorizationException: Topic authorization failed/,
         ],
         ["kafka-console-producer.sh --topic t", 1, denial],
-        [read, 1, denial],
+        [`${read} --command-property throw.on.denied.topic=true`, 1, denial],
         [`${read} --timeout-ms 9000`, 0, denial],
         [`${acls} --list --authorizer com.example.Own`, 1, /runs no Java/],
       ] as const
@@ -185,6 +193,9 @@ Deno.test("ACLs that are written to the ensemble take effect, and only a denial 
         .code,
       0,
     );
+    const late = await waiting;
+    deepEqual([late.code, late.out], [0, "one\n"]);
+    match(late.err, denial);
   }, {
     overridesOf: () => ({
       "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
@@ -310,7 +321,7 @@ Deno.test("servers start as daemons, and the stop scripts end only those", async
       ),
       {
         code: 0,
-        out: "Completed updating config for entity: user-principal 'app'.\n",
+        out: "Completed updating config for user app.\n",
       },
     );
     equal((await kq(`kafka-server-start.sh -daemon ${server}`)).code, 0);

@@ -29,6 +29,7 @@ import {
   withKeyWords,
 } from "../../core/tools/cli/java_exception.ts";
 import { noteIfRestricted, printingFailure } from "./_failures.ts";
+import { wantsLegacyOutput } from "./_legacy_output.ts";
 import { alterConfigs } from "./_alter_configs.ts";
 
 const FLAGS = {
@@ -65,7 +66,10 @@ const FLAGS = {
   ...serverOrZookeeperFlags,
 } as const;
 
-type Flags = FlagValues<typeof FLAGS>;
+type Flags = FlagValues<typeof FLAGS> & {
+  /** Whether the output is that of Kafka 2.8. */
+  readonly isLegacy: boolean;
+};
 type Action = (
   context: CommandContext,
   admin: Admin,
@@ -130,7 +134,7 @@ const ACTIONS = {
         assignments: assignmentsOf(flags)?.slice(partitions.length),
       }))),
     );
-    if (flags.zookeeper !== undefined) {
+    if (flags.isLegacy) {
       await out.text("Adding partitions succeeded!\n".repeat(topics.length));
     }
   },
@@ -139,7 +143,7 @@ const ACTIONS = {
     required(flags, "topic");
     const names = await existing(admin, flags);
     if (names.length > 0) expectAll(await admin.deleteTopics(names));
-    if (flags.zookeeper === undefined) return;
+    if (!flags.isLegacy) return;
     for (const name of names) {
       await out.line(`Topic ${name} is marked for deletion.`);
     }
@@ -159,9 +163,11 @@ export default command({
     if (flags["delete-config"].length > 0 && !flags.alter) {
       throw new UsageError("--delete-config needs --alter");
     }
+    const isLegacy = flags.zookeeper !== undefined && !flags.list &&
+      !flags.create && wantsLegacyOutput(context);
     const running = connectedByEither(context, flags, async (admin) => {
       if (!flags.create) await noteIfRestricted(context, admin, "topics");
-      await action(context, admin, flags);
+      await action(context, admin, { ...flags, isLegacy });
     });
     return printingFailure(
       context,
@@ -259,9 +265,9 @@ async function describe(
       [flag],
     ) => flags[flag]);
     const overrides = entries.filter(({ source }) =>
-      flags.zookeeper === undefined
-        ? source !== ConfigSource.default
-        : source === ConfigSource.dynamicTopic
+      flags.isLegacy
+        ? source === ConfigSource.dynamicTopic
+        : source !== ConfigSource.default
     )
       .map(({ name, value }) => `${name}=${value}`).sort();
     if (
@@ -289,7 +295,7 @@ async function describe(
           (move
             ? `\tAdding Replicas: ${move.addingReplicas}\tRemoving Replicas: ${move.removingReplicas}`
             : "") +
-          (flags.zookeeper !== undefined
+          (flags.isLegacy
             ? ""
             : `\tElr: ${each.eligibleLeaderReplicas ?? "N/A"}\tLastKnownElr: ${
               each.lastKnownEligibleLeaderReplicas ?? "N/A"

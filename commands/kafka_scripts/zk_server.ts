@@ -145,11 +145,11 @@ function configPath(
     exists(absolute(`${bin}/${link}`))
   );
   const named = config ?? own.env("ZOOCFGDIR") ?? own.env("ZOO_CONF_DIR");
+  const bin = link.includes("/") ? `${link}/..` : inPath;
+  // Unlike in ZooKeeper, the working directory comes first: scripts for kq 0.12 rely on it.
   const directories = named !== undefined
     ? [named, "."]
-    : link.includes("/")
-    ? [...beside(`${link}/..`), "conf", "."]
-    : ["conf", ".", ...inPath ? beside(inPath) : []];
+    : ["conf", ".", ...bin ? beside(bin) : []];
   const paths = directories.map((directory) =>
     absolute(`${directory}/${name}`)
   );
@@ -182,7 +182,7 @@ export default command({
   ],
   flags: {
     config: text(
-      "The configuration directory (ZOOCFGDIR; default ../conf beside a link, or conf)",
+      "The configuration directory (ZOOCFGDIR; default conf, or else ../conf beside a link)",
     ),
     link: text("The path of the link to kq; a link sets it itself"),
   },

@@ -129,7 +129,7 @@ Deno.test("the shells set, list and delete quotas", () =>
     match((await run("delquota /a/b", "ls /zookeeper/quota")).out, /\n\[\]\n$/);
   }));
 
-Deno.test("a link zkServer.sh finds the configuration beside its directory", () =>
+Deno.test("a link zkServer.sh looks in the working directory, and then beside its own", () =>
   withServer(async (host) => {
     for (
       const [directory, name] of [["/a/conf", "zoo.cfg"], [
@@ -156,6 +156,10 @@ Deno.test("a link zkServer.sh finds the configuration beside its directory", () 
       equal(err, `Using config: ${directory}/zoo.cfg\n`);
       match(out, /^Error contacting service/m);
     }
+    const { err } = await script(host, "/b/bin/zkServer.sh status", {
+      workingDirectory: "/a",
+    });
+    equal(err, "Using config: /a/conf/zoo.cfg\n");
   }));
 
 Deno.test("the shells connect with TLS by Kafka's and by ZooKeeper's settings", async () => {

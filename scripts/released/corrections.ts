@@ -205,15 +205,6 @@ export const wrongResults: readonly WrongResult[] = [
   {
     releases: ["v0.12.0"],
     wrongResult:
-      "flags and classes that only older Kafka has gave Kafka 4's output, which their scripts misread",
-    calls:
-      /\.sh --zookeeper \S+ --(describe|alter|delete) |GroupMetadataManager/,
-  },
-  {
-    // Also, the console consumer without --timeout-ms now exits for a denied topic. It used to
-    // wait forever, which no program can record.
-    releases: ["v0.12.0"],
-    wrongResult:
       "a script that searched standard output for Kafka's error did not find it",
     calls: /^kq kafka-.* --topic missing [^#]*$|^twice kq kafka-acls\.sh/,
   },

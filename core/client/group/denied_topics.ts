@@ -11,6 +11,9 @@ import { stateOfTopic } from "../topic_watch.ts";
 const RECHECK_MS = 5000;
 const WARNING_INTERVAL_MS = MINUTE_MS;
 
+/** The consumer stays usable, and reads the topic once it may. */
+export class DeniedTopicError extends KafkaError {}
+
 interface DeniedTopicsParts {
   readonly cluster: Cluster;
   readonly topics: readonly string[];
@@ -96,7 +99,7 @@ export function topicsError(
   const names = topics.filter((topic) =>
     known.get(topic)?.error?.code === error.code
   ).join(", ");
-  return new KafkaError(
+  return new DeniedTopicError(
     error.errorName,
     error.errorName === "TOPIC_AUTHORIZATION_FAILED"
       ? `Not authorized to access topics: [${names}]; this user needs the Read permission on them`

@@ -154,7 +154,7 @@ export const FAILURES: Readonly<Record<Client, readonly Failure[]>> = {
       "Not authorized to access group: other",
     ],
     [
-      "console-consumer --topic hidden --group own",
+      "console-consumer --topic hidden --group own --command-property throw.on.denied.topic=true",
       CONSUME,
       "Not authorized to access topics: [hidden]",
     ],
