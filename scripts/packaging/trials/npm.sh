@@ -35,4 +35,6 @@ succeeds Vitest node_modules/.bin/vitest run vitest.test.mjs
 succeeds "deno test" "$deno" test --quiet -A deno.test.ts
 cp "$root/scripts/packaging/tls_example.mjs" .
 expect "TLS in Node" "0, 1, untrusted" "$(output node tls_example.mjs 2>&1)"
+cp "$root/scripts/packaging/restricted_example.mjs" .
+expect "TLS in Deno with few permissions" 0 "$(output "$deno" run --quiet --no-prompt -A restricted_example.mjs 2>&1)"
 expect "kq run" orders "$(output node_modules/.bin/kq run --topic orders -- node_modules/.bin/kq topic list -o name)"

@@ -5,6 +5,8 @@
 // `scripts/bench fast-paths` measures that with `KQ_FAST_PATHS_OFF=NAME,…`, an internal
 // variable. The results are in docs/internals/testing.md.
 
+import { isPackaged } from "../../base/source_modules.ts";
+
 export const FAST_PATHS = {
   /** The runtime's read without its wrapper: `deno/socket_read.ts`. */
   runtimeRead: { row: "100 B, 1 connection" },
@@ -29,13 +31,23 @@ export const FAST_PATHS = {
 /** Reads the environment, so a hot path must keep the result. */
 export function usesFastPath(name: keyof typeof FAST_PATHS): boolean {
   return usesFastPaths() &&
-    !Deno.env.get("KQ_FAST_PATHS_OFF")?.split(",").includes(name);
+    !variable("KQ_FAST_PATHS_OFF").split(",").includes(name);
 }
 
 /** Whether to use any of them, and the C library at all. `KQ_FAST_PATHS=off` selects the code that macOS runs. */
 export function usesFastPaths(): boolean {
   return Deno.build.os === "linux" &&
-    !/^(off|false|no|0)$/i.test(Deno.env.get("KQ_FAST_PATHS") ?? "");
+    !/^(off|false|no|0)$/i.test(variable("KQ_FAST_PATHS"));
+}
+
+let mayReadVariables: boolean | undefined;
+
+/** An application that uses the library may run without Deno's permission to read it. */
+function variable(name: string): string {
+  // The packaged kq has all permissions, and the query would slow its start.
+  mayReadVariables ??= isPackaged() ||
+    Deno.permissions.querySync({ name: "env" }).state === "granted";
+  return mayReadVariables ? Deno.env.get(name) ?? "" : "";
 }
 
 let allowsTuning: boolean | undefined;
