@@ -15,20 +15,20 @@ type Tuning = Partial<Record<keyof typeof PARAMETERS, number>>;
 /** Each arena keeps its own free memory. The first match of the command line applies. */
 const TUNINGS: readonly (readonly [RegExp, Tuning])[] = [
   // It runs beside others for months, so it returns memory rather than keep it for the next burst.
-  [/^(coordinator start|(\S*\/)?(zookeeper-server-start|zkServer\S* start))/, {
+  [/^(coordinator start|zookeeper-server-start|zkServer\S* start)/, {
     MALLOC_ARENA_MAX: 1,
     MALLOC_MMAP_THRESHOLD_: 65536,
     MALLOC_TRIM_THRESHOLD_: 1048576,
   }],
   [/^(streams run|mirror start|backup )/, { MALLOC_ARENA_MAX: 1 }],
-  [/^((broker|registry) start|sql |perf |(\S*\/)?kafka-server-start)/, {
+  [/^((broker|registry) start|sql |perf |kafka-server-start)/, {
     MALLOC_ARENA_MAX: 2,
   }],
 ];
 
 /** Applies a command's tuning, except where the environment has its own value. */
 export function tuneAllocator(args: readonly string[]): void {
-  const command = `${args[0]} ${args[1] ?? ""}`;
+  const command = `${args[0]?.split("/").at(-1)} ${args[1] ?? ""}`;
   const tuning = TUNINGS.find(([pattern]) => pattern.test(command))?.[1] ?? {};
   for (const [name, value] of Object.entries(tuning)) {
     if (Deno.env.get(name) !== undefined) continue;
