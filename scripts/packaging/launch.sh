@@ -27,7 +27,7 @@ fi
 # Called through a link such as kafka-topics.sh, it runs that script.
 case ${0##*/} in kafka-* | zookeeper-* | zkServer* | zkCli*) set -- "$0" "$@" ;; esac
 for kq_name in DENO_V8_FLAGS DENO_TOKIO_EVENT_INTERVAL DENO_NO_UPDATE_CHECK; do kq_save $kq_name; done
-# One set of V8 flags for all commands, because `deno compile` allows no more; build.ts reads this line. Little outlives a
+# One set of V8 flags for all commands, because `deno compile` allows no more; compiled.ts reads this line. Little outlives a
 # request, so a small young generation is enough, and helper threads of the collector cost more than they save. The memory
 # reducer would drop the object shapes of requests after a few idle seconds, and all optimized code of the request path with
 # them. The request path is many small functions, so it gains from more inlining.

@@ -28,8 +28,12 @@ export default function lazyLoader(
     const decoder = new TextDecoder();
     try {
       const file = Deno.openSync(source);
+      // A command reads over a hundred small records.
+      const shared = new Uint8Array(32 * 1024);
       const read = (start, end) => {
-        const bytes = new Uint8Array(end - start);
+        const bytes = end - start > shared.length
+          ? new Uint8Array(end - start)
+          : shared.subarray(0, end - start);
         file.seekSync(start, Deno.SeekMode.Start);
         for (let at = 0; at < bytes.length;) {
           const count = file.readSync(bytes.subarray(at));

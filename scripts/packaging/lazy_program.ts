@@ -68,9 +68,10 @@ export function lazyProgram(
     const source = isOneFile
       ? `function () {//${text}\n}`
       : `new URL("${MODULES_FILE}", import.meta.url)`;
-    return `var ${IMPORT_META} = import.meta;\nvar __kqImport = (${loader})(${
-      JSON.stringify(index)
-    }, ${source}, (__kqCode) => eval(__kqCode));\n`;
+    // V8 reads JSON faster than a literal of this size.
+    return `var ${IMPORT_META} = import.meta;\nvar __kqImport = (${loader})(JSON.parse(${
+      JSON.stringify(JSON.stringify(index))
+    }), ${source}, (__kqCode) => eval(__kqCode));\n`;
   };
   const inProgram = all.filter((module) => kept.has(module));
   let line = head({}, "").split("\n").length;

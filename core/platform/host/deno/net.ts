@@ -34,8 +34,6 @@ import {
 import { joinHostPort } from "../node/connection.ts";
 import { closedError } from "../node/read_queue.ts";
 import { systemHost } from "../system_host.ts";
-import { connectTls } from "../tls/client.ts";
-import { listenTls } from "../tls/listener.ts";
 import type { TlsListening } from "../tls/tls.ts";
 
 /** How long accepting pauses when the process has no file descriptors left. */
@@ -297,7 +295,10 @@ export class DenoNet implements Net {
     address: Address,
     { timeoutMs, tls, receiveBufferBytes, proxy }: ConnectOptions = {},
   ): Promise<Connection> {
-    if (tls) return await connectTls(address, tls, timeoutMs, proxy);
+    if (tls) {
+      const { connectTls } = await import("../tls/client.ts");
+      return await connectTls(address, tls, timeoutMs, proxy);
+    }
     const action = `connect to ${joinHostPort(address.host, address.port)}`;
     const abort = new AbortController();
     const stopTimer = timeoutMs === undefined
@@ -332,6 +333,7 @@ async function listenEncrypted(
   accept: (connection: Connection) => void,
   tls: TlsListening,
 ): Promise<Listener> {
+  const { listenTls } = await import("../tls/listener.ts");
   const pool = tls.threads === undefined || tls.allowsPlain
     ? null
     : (await import("../tls/threads/pool.ts")).newThreadPool(tls.threads);
