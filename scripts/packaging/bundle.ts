@@ -32,29 +32,31 @@ export async function run(
 
 /** A library's folder in Deno's cache, as the bundler names it; then its name and version. */
 const LIBRARY =
-  /(?<=^\/\/ |^ +")[^"\n]*\/npm\/[^/\n]+\/((?:@[\w.-]+\/)?[\w.-]+\/\d[^/\n]*)/gm;
+  /(^\/\/ |^ +")([^"\n]*\/npm\/[^/\n]+\/((?:@[\w.-]+\/)?[\w.-]+\/\d[^/\n]*))/gm;
 
 /** An ES module has no `require`. Importing `node:module` for it costs 10 to 20 ms, and the libraries need only built-ins. */
 const REQUIRE = /^var __require = [^]*?^\}\);$/m;
 const BUILTIN_REQUIRE =
   "var __require = (name) => process.getBuiltinModule(name);";
 
-/**
- * Bundles a module of the project, without paths of this machine.
- *
- * @returns The folders of the libraries that are in it.
- */
-export async function bundle(
-  entry: string,
-  output: string,
+interface Bundle {
+  /** Without paths of this machine. */
+  readonly code: string;
+  /** The folders of the libraries that are in it. */
+  readonly libraries: readonly string[];
+}
+
+/** One bundle for each entry module. A module that several entries import is parsed once. */
+export async function bundlesOf(
+  entries: readonly string[],
   format: "esm" | "cjs" = "esm",
-): Promise<string[]> {
+): Promise<Bundle[]> {
   const { build, stop } = await import("esbuild");
   const work = await Deno.makeTempDir({ prefix: "kq-bundle-" });
   try {
     await build({
-      entryPoints: [entry],
-      outfile: output,
+      entryPoints: entries.map((entry, at) => ({ in: entry, out: `${at}` })),
+      outdir: work,
       format,
       bundle: true,
       platform: "node",
@@ -64,16 +66,28 @@ export async function bundle(
       tsconfigRaw: { compilerOptions: { useDefineForClassFields: true } },
       plugins: [lockedImports(work)],
     });
+    return entries.map((_, at) => readBundle(`${work}/${at}.js`));
   } finally {
     await stop();
     await Deno.remove(work, { recursive: true });
   }
-  const text = await Deno.readTextFile(output);
-  await Deno.writeTextFile(
-    output,
-    text.replaceAll(LIBRARY, "npm/$1").replace(REQUIRE, BUILTIN_REQUIRE),
-  );
-  return [...new Set(text.match(LIBRARY))].sort();
+}
+
+function readBundle(path: string): Bundle {
+  const libraries = new Set<string>();
+  const code = Deno.readTextFileSync(path)
+    .replaceAll(LIBRARY, (_, before, folder, name) => {
+      libraries.add(folder);
+      return `${before}npm/${name}`;
+    }).replace(REQUIRE, BUILTIN_REQUIRE);
+  return { code, libraries: [...libraries] };
+}
+
+/** Bundles a module of the project into a file. */
+export async function bundle(entry: string, output: string): Promise<void> {
+  const [{ code }] = await bundlesOf([entry]);
+  await Deno.mkdir(dirname(output), { recursive: true });
+  await Deno.writeTextFile(output, code);
 }
 
 /**
@@ -88,22 +102,21 @@ export async function bundleProgram(
   output: string,
   form: PackageForm = {},
 ): Promise<string> {
-  // The program contains the page minified, without the names of its libraries.
-  const libraries = await bundle("page/page.tsx", output);
-  const threads: Record<string, string> = {};
-  for (const entry of threadEntries("core")) {
-    libraries.push(...await bundle(entry, output));
-    threads[`KQ_THREADS ${entry}`] = threadProgram(await readBundle(output));
-  }
-  libraries.push(...await bundle("main.ts", output));
-  const notices = noticesOf(libraries);
+  const entries = threadEntries("core");
+  // The page is here for its libraries: the program contains it minified, without their names.
+  const bundles = await bundlesOf([...entries, "page/page.tsx", "main.ts"]);
+  const threads = entries.map((
+    entry,
+    at,
+  ) => [`KQ_THREADS ${entry}`, threadProgram(programOf(bundles[at]))]);
+  const notices = noticesOf(bundles.flatMap(({ libraries }) => libraries));
   const globals = {
     KQ_BUILD: await buildOf(kind),
     KQ_LICENSES: `${notices}\n${await Deno.readTextFile("LICENSE")}`,
     KQ_PAGE: await builtPage(),
-    ...threads,
+    ...Object.fromEntries(threads),
   };
-  const { program, modules } = lazyProgram(await readBundle(output), {
+  const { program, modules } = lazyProgram(programOf(bundles.at(-1)!), {
     commandTable: "commands/mod.ts",
     globals,
     ...form,
@@ -156,12 +169,11 @@ export function buildVersion({ hash, tags, changes }: Checkout): string {
  * but keeps its import. This matches only if no function follows that import.
  */
 const UNUSED_PARQUET_IMPORT =
-  /(?<=\/hyparquet\/[\d.]+\/src\/node\.js\n)import .* from "node:fs";\n(?=var init_)/;
+  /(\/hyparquet\/[\d.]+\/src\/node\.js\n)import .* from "node:fs";\n(?=var init_)/;
 
 /** A bundle's text, without the imports that would slow every start. */
-async function readBundle(path: string): Promise<string> {
-  const program = (await Deno.readTextFile(path))
-    .replace(UNUSED_PARQUET_IMPORT, "");
+function programOf({ code }: Bundle): string {
+  const program = code.replace(UNUSED_PARQUET_IMPORT, "$1");
   rejectEarlyImports(program);
   return program;
 }

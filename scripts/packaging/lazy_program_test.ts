@@ -32,7 +32,7 @@ const SOURCES = {
   "b.js":
     `import { count } from "./counter.ts"; export default () => ({ count }).count;`,
   "c.js":
-    'import { common } from "./common.js"; export default () => `rare\n  /** é */\n  ${common}`;',
+    'import { common } from "./common.js"; export default () => `rare\n\n// no/heading.js\n  /** é */\n  ${common}`;',
   "d.js":
     `import { common } from "./common.js"; export default () => common && import.meta.url.endsWith("/kq.js");`,
   "e.js":
@@ -71,7 +71,7 @@ for (const isOneFile of [false, true]) {
       ]);
       strictEqual(
         await output(..."cde"),
-        "rare\n  /** é */\n  in most commands\ntrue\na\u2028b",
+        "rare\n\n// no/heading.js\n  /** é */\n  in most commands\ntrue\na\u2028b",
       );
       match(
         await output("trace"),

@@ -1,7 +1,7 @@
 // Builds the npm package's library: `kq` and `kq/testing` as ES modules and as CommonJS,
 // and their type declarations.
 
-import { bundle, run } from "./bundle.ts";
+import { bundlesOf, run } from "./bundle.ts";
 import { keepDeclarations } from "./declarations.ts";
 import { compilerPath } from "./locked_packages.ts";
 
@@ -16,31 +16,26 @@ const NOT_IN_NODE_20 =
   /\b((Map|Object)\.groupBy|Promise\.(withResolvers|try)|Array\.fromAsync)\(/;
 
 export async function buildLibrary(directory: string): Promise<void> {
-  for (const name of ENTRIES) {
-    const [esm, commonJs] = [
-      `${directory}/${name}.js`,
-      `${directory}/${name}.cjs`,
-    ];
-    await bundle(`${name}.ts`, esm);
-    rejectNewerCalls(esm);
-    await bundle(`${name}.ts`, commonJs, "cjs");
+  const sources = ENTRIES.map((name) => `${name}.ts`);
+  const esm = await bundlesOf(sources);
+  const commonJs = await bundlesOf(sources, "cjs");
+  for (const [at, name] of ENTRIES.entries()) {
+    rejectNewerCalls(sources[at], esm[at].code);
+    await Deno.writeTextFile(`${directory}/${name}.js`, esm[at].code);
     await Deno.writeTextFile(
-      commonJs,
-      Deno.readTextFileSync(commonJs).replaceAll(
-        /\bimport_meta\d*\.url\b/g,
-        MODULE_URL,
-      )
+      `${directory}/${name}.cjs`,
+      commonJs[at].code.replaceAll(/\bimport_meta\d*\.url\b/g, MODULE_URL)
         .replaceAll(BUILTIN_REQUIRE, "process.getBuiltinModule("),
     );
   }
   await buildDeclarations(directory);
 }
 
-function rejectNewerCalls(path: string): void {
-  const newer = NOT_IN_NODE_20.exec(Deno.readTextFileSync(path));
+function rejectNewerCalls(entry: string, code: string): void {
+  const newer = NOT_IN_NODE_20.exec(code);
   if (newer !== null) {
     throw new Error(
-      `${path} calls ${
+      `The bundle of ${entry} calls ${
         newer[1]
       }, which Node 20 lacks: see core/platform/base/older_runtimes.ts`,
     );

@@ -22,6 +22,9 @@ export interface DynamicImport {
   readonly needs: Set<Module>;
 }
 
+/** The names in each piece of code. */
+type Uses = Map<Module | DynamicImport, Set<string>>;
+
 type Edit = [start: number, end: number, replacement: string | DynamicImport];
 
 /** Stands for `import.meta`, which evaluated code cannot use. */
@@ -30,26 +33,35 @@ export const IMPORT_META = "__kqMeta";
 const WRAPPER = /^var [\w$]+ = (__esm|__commonJS)\(\{/;
 const DYNAMIC_IMPORT =
   /^Promise\.resolve\(\)\.then\(\(\) => (\(init_[\w$]+\(\), [\w$]+\)|__toESM\(require_[\w$]+\(\)(, 1)?\))\)$/;
+const HEADING = /^\/\/ (\S+)\n/;
 
 /** The modules of a bundle, in its order. The first is the bundler's own helpers. */
 export function modulesOf(bundle: string): Module[] {
+  const modules: Module[] = [];
   const owners = new Map<string, Module>();
-  const sections = sectionsOf(bundle).map(({ path, statements }) => {
-    const isDeferrable = statements.some(({ start, end }) =>
-      WRAPPER.test(bundle.slice(start, end))
-    );
-    const module: Module = { path, isDeferrable, pieces: [], needs: new Set() };
-    for (const name of statements.flatMap(declaredNames)) {
-      owners.set(name, module);
-    }
-    return { module, statements };
-  });
-  for (const { module, statements } of sections) {
+  const uses: Uses = new Map();
+  for (const { code, statements } of sectionsOf(bundle)) {
+    const module: Module = {
+      path: HEADING.exec(code)?.[1] ?? "",
+      isDeferrable: statements.some(({ start, end }) =>
+        WRAPPER.test(code.slice(start, end))
+      ),
+      pieces: [],
+      needs: new Set(),
+    };
+    modules.push(module);
+    uses.set(module, new Set());
     for (const statement of statements) {
-      append(module, statement, bundle, owners);
+      for (const name of declaredNames(statement)) owners.set(name, module);
+      append(module, statement, code, uses);
     }
   }
-  return sections.map(({ module }) => module);
+  for (const [{ needs }, names] of uses) {
+    for (const name of names) {
+      if (owners.has(name)) needs.add(owners.get(name)!);
+    }
+  }
+  return modules;
 }
 
 /** These modules, and all that they need. */
@@ -59,22 +71,26 @@ export function closureOf(modules: Iterable<Module>): Set<Module> {
   return all;
 }
 
-function sectionsOf(bundle: string): { path: string; statements: AnyNode[] }[] {
-  const { body } = parse(bundle, {
-    ecmaVersion: "latest",
-    sourceType: "module",
-  });
-  const sections = [{ path: "", statements: [] as AnyNode[] }];
-  let previousEnd = 0;
-  for (const statement of body) {
-    const heading = /^\/\/ (\S+)$/m.exec(
-      bundle.slice(previousEnd, statement.start),
-    );
-    if (heading !== null) sections.push({ path: heading[1], statements: [] });
-    sections.at(-1)!.statements.push(statement);
-    previousEnd = statement.end;
+/** Parses each module alone, because the parser's time grows with the square of the names in one scope. */
+function* sectionsOf(
+  bundle: string,
+): Generator<{ code: string; statements: AnyNode[] }> {
+  const parts = bundle.split(/(?<=\n)(?=\/\/ \S+\n)/);
+  let code = "";
+  for (const [at, part] of parts.entries()) {
+    code += part;
+    try {
+      const { body } = parse(code, {
+        ecmaVersion: "latest",
+        sourceType: "module",
+      });
+      yield { code, statements: body };
+      code = "";
+    } catch (error) {
+      // A line of a template may look like a heading. The module then continues in the next part.
+      if (at === parts.length - 1) throw error;
+    }
   }
-  return sections;
 }
 
 /** Without destructuring, which the bundler leaves only in modules that it does not wrap. */
@@ -85,42 +101,41 @@ function declaredNames(node: AnyNode): string[] {
   return "id" in node && node.id?.type === "Identifier" ? [node.id.name] : [];
 }
 
-/** Adds a statement's code and needs to its module. */
+/** Adds a statement's code to its module, and its names to `uses`. */
 function append(
   module: Module,
   statement: AnyNode,
-  bundle: string,
-  owners: ReadonlyMap<string, Module>,
+  code: string,
+  uses: Uses,
 ): void {
   const edits: Edit[] = [];
-  const visit = (node: AnyNode, needs: Set<Module>): void => {
+  const visit = (node: AnyNode, names: Set<string>): void => {
     const { start, end } = node;
-    if (node.type === "Identifier" && owners.has(node.name)) {
-      needs.add(owners.get(node.name)!);
+    if (node.type === "Identifier") {
+      names.add(node.name);
+      return;
     } else if (node.type === "MetaProperty") {
       if (node.meta.name === "import") edits.push([start, end, IMPORT_META]);
       return;
     } else if (node.type === "TemplateElement") {
       // Its white space must stay.
-      edits.push([start, end, bundle.slice(start, end)]);
+      edits.push([start, end, code.slice(start, end)]);
     } else if (node.type === "CallExpression") {
-      const expression = DYNAMIC_IMPORT.exec(bundle.slice(start, end))?.[1];
+      const expression = DYNAMIC_IMPORT.exec(code.slice(start, end))?.[1];
       if (expression !== undefined) {
-        needs = new Set();
-        edits.push([end - 1 - expression.length, end - 1, {
-          expression,
-          needs,
-        }]);
+        const dynamic: DynamicImport = { expression, needs: new Set() };
+        uses.set(dynamic, names = new Set());
+        edits.push([end - 1 - expression.length, end - 1, dynamic]);
       }
     } else if (node.type === "Property" && isWrapper(node)) {
       // V8 compiles a function in parentheses at once, so the code cache includes it.
       edits.push([start, node.value.start, "init: (function"], [end, end, ")"]);
     }
-    for (const child of childrenOf(node)) visit(child, needs);
+    for (const child of childrenOf(node)) visit(child, names);
   };
   const isWrapper = ({ start }: AnyNode): boolean =>
-    bundle.startsWith(`__esm({\n  "`, start - `__esm({\n  `.length);
-  visit(statement, module.needs);
+    code.startsWith(`__esm({\n  "`, start - `__esm({\n  `.length);
+  visit(statement, uses.get(module)!);
   if (
     statement.type === "FunctionDeclaration" && hasConstantFunctions(module)
   ) {
@@ -135,7 +150,7 @@ function append(
   edits.sort(([a], [b]) => a - b).push([statement.end, statement.end, "\n"]);
   let at = statement.start;
   for (const [start, end, replacement] of edits) {
-    module.pieces.push(compact(bundle.slice(at, start)), replacement);
+    module.pieces.push(compact(code.slice(at, start)), replacement);
     at = end;
   }
 }
@@ -157,6 +172,7 @@ function childrenOf(node: AnyNode): AnyNode[] {
   for (const field in node) {
     if (hasName && (field === "key" || field === "property")) continue;
     const value = Reflect.get(node, field);
+    if (typeof value !== "object") continue;
     if (Array.isArray(value)) {
       for (const each of value) if (each !== null) children.push(each);
     } else if (value?.type !== undefined) children.push(value);
