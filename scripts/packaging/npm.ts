@@ -4,7 +4,7 @@
 //   scripts/deno run -A scripts/packaging/npm.ts
 
 import { NOTICES_FILE } from "./notices.ts";
-import { bundleProgram } from "./bundle.ts";
+import { bundleProgram, run } from "./bundle.ts";
 import { buildLibrary } from "./library_bundles.ts";
 
 const OUTPUT = "dist/npm";
@@ -18,3 +18,8 @@ await buildLibrary(work);
 await Deno.chmod(work, 0o755);
 await Deno.remove(OUTPUT, { recursive: true }).catch(() => {});
 await Deno.rename(work, OUTPUT);
+if (Deno.uid() === 0) {
+  // After `sudo npm install`, the clone's owner must still be able to build in it and to delete it.
+  const { uid, gid } = await Deno.stat(".");
+  if (uid !== 0) await run("chown", ["-hR", `${uid}:${gid}`, "dist"]);
+}

@@ -69,9 +69,9 @@ packed() {
   fi
   package=$(ls "$common"/kq-*.tgz)
 }
-# check_global_install SOURCE: installs it with npm for all users, and runs the smoke test.
+# check_global_install [FLAG…] SOURCE: installs it with npm for all users, and runs the smoke test.
 check_global_install() {
-  (cd "$work/home" && quietly npm install --global --prefix "$work/prefix" "$1")
+  (cd "$work/home" && quietly npm install --global --prefix "$work/prefix" "$@")
   smoke "$work/prefix/bin/kq"
   expect "the installation leaves only the package" kq "$(ls "$work/prefix/lib/node_modules")"
 }
