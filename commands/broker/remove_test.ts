@@ -58,6 +58,10 @@ Deno.test("replace removes a dead node completely, and the node stays out when i
     deepEqual(await holders(nodes, "orders"), [1, 2, 4, 5]);
     await kq("wait cluster --healthy --for 30s");
     await kq("kraft remove-voter 3");
+    await kq(
+      "kafka-metadata-quorum.sh remove-controller -i 3 -d AAAAAAAAAAAAAAAAAAAAAA",
+      { table: kafkaScripts },
+    );
     await kq("kafka-cluster.sh unregister --id 3", { table: kafkaScripts });
     await kq("kraft remove-voter 9", { exitCode: 1 });
     await kq("broker replace 3 5");

@@ -39,16 +39,13 @@ export default command({
         return noteDryRun(context, `remove voter ${id}`);
       }
       const error = await removeVoter(admin, voterId);
-      const isDone = error === null ||
-        error.errorName === "VOTER_NOT_FOUND" &&
-          await isRemovedNode(admin, voterId);
-      if (!isDone) throw error;
+      if (error !== null) throw error;
       context.note(`controller ${id} is no longer a voter`);
     });
   },
 });
 
-/** Scripts run this command after the runbook replace-broker.sh, which has removed the voter by then. */
+/** The controller accepts the removal of such a node, although it is no longer a voter. */
 async function isRemovedNode(admin: Admin, nodeId: number): Promise<boolean> {
   const { nodes } = await admin.describeCluster();
   const { removed } = await readMarks(admin, nodes.map(({ id }) => id));

@@ -32,9 +32,7 @@ import { WaitLog } from "./wait_log.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { hasBrokerData, storedClusterId } from "./storage.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
-import { removedBrokers } from "../../replication/metadata/broker_marks.ts";
-import { readConfig } from "../../replication/metadata/config_writes.ts";
-import { DEFAULT_ENTITY } from "../../replication/metadata/znode_layout.ts";
+import { isRemovedNode } from "./removed_node.ts";
 
 const ADD_RAFT_VOTER = exchange(addRaftVoterRequest, addRaftVoterResponse);
 const JOIN_TIMEOUT_MS = 10_000;
@@ -212,14 +210,8 @@ export class KraftNode {
   /** A node with an empty disk is a new one, even if it has the id of a removed node. */
   async #isRemoved({ znodes }: KraftController): Promise<boolean> {
     const { host, config, settings } = this.#context;
-    if (!hasBrokerData(host.disk, config)) return false;
-    const defaults = await readConfig(znodes, {
-      kind: "brokers",
-      name: DEFAULT_ENTITY,
-    });
-    return removedBrokers({ brokerDefaultConfig: defaults.config }).has(
-      settings.nodeId,
-    );
+    return hasBrokerData(host.disk, config) &&
+      await isRemovedNode(znodes, settings.nodeId);
   }
 
   /** @returns Why that failed; `null` if it did not. */

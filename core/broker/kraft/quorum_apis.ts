@@ -53,6 +53,7 @@ import {
 import { ensembleOf } from "./channels.ts";
 import { ANY_NODE } from "./quorum_net.ts";
 import { controllerApi, type ControllerState } from "./controller_api.ts";
+import { isRemovedNode } from "./removed_node.ts";
 
 const DONE = {
   throttleTimeMs: 0,
@@ -200,6 +201,8 @@ const removeRaftVoter = controllerApi(
     handle: async ({ clusterId, voterId }, { controller }) => {
       checkVoterChange(controller, clusterId);
       if (!isVoter(controller, voterId)) {
+        // Scripts remove the voter after the runbook replace-broker.sh, which has done so by then.
+        if (await isRemovedNode(controller.znodes, voterId)) return DONE;
         throw new KafkaError(
           "VOTER_NOT_FOUND",
           `Node ${voterId} is not a voter.`,
