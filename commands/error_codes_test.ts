@@ -4,7 +4,7 @@
 //
 // `KQ_CASES=PATTERN` runs only the command lines that match.
 
-import { equal } from "node:assert/strict";
+import { equal, match } from "node:assert/strict";
 import {
   CASES,
   type CommandCase,
@@ -93,3 +93,15 @@ async function problemAt(
     ? null
     : `${label}: exited with 0, but printed another result`;
 }
+
+Deno.test("an error in the count of all replicas does not fail a topic's creation", async () => {
+  const cases = (await prepareCases(CASES)).filter(({ line }) =>
+    line.startsWith("topic create")
+  ).slice(0, 1);
+  await onBrokers(cases, async (cluster) => {
+    using _planter = new ErrorPlanter("Metadata.topics.partitions.errorCode");
+    const { exitCode, stderr } = await attemptCase(cluster, cases[0], {});
+    match(stderr, /warning: Metadata failed/);
+    equal(exitCode, 0, stderr);
+  });
+});

@@ -104,6 +104,7 @@ export default command({
     note:
       "Alter for --partitions, and Alter on the cluster for --replication-factor",
   },
+  reportsEachItem: true,
   examples: [
     "kq topic alter orders --partitions 6",
     "kq topic alter orders --config retention.ms=3600000",

@@ -74,6 +74,7 @@ export default command({
   },
   permissions: { needs: "Create Topic" },
   noUndo: "kq topic delete deletes the topic, with any new records",
+  reportsEachItem: true,
   examples: [
     "kq topic create orders --partitions 3",
     "kq topic create prices -p 6 -r 3 --config cleanup.policy=compact",

@@ -66,6 +66,8 @@ interface Command<T extends FlagRows = FlagRows> {
   readonly finishesItself?: boolean;
   /** True for a server. SIGQUIT does not end it, because operators of a JVM send that for a thread dump. */
   readonly isServer?: boolean;
+  /** True if each item gets its own result. An error in another lookup, such as for an unrelated topic, is then only a warning. */
+  readonly reportsEachItem?: boolean;
   /** True if the command listens for signals itself; no signal then ends it. */
   readonly handlesSignals?: boolean;
   /**

@@ -203,7 +203,7 @@ async function runCommand(
     host: {
       ...host,
       onUnexpectedError: (line, isEssential) =>
-        isEssential && !command.isServer
+        isEssential && !command.isServer && !command.reportsEachItem
           ? context.incomplete(line)
           : note(`warning: ${line}`),
     },
