@@ -360,6 +360,7 @@ function checkOverrides(
           before,
           after: { ...before, clusterWide: wanted },
         },
+      broker.config,
     );
   } catch (error) {
     throw rejection(error, "INVALID_REQUEST");

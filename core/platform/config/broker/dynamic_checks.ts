@@ -12,6 +12,7 @@ import {
   effectiveBrokerConfig,
 } from "./broker_layers.ts";
 import { ConfigError } from "../config_error.ts";
+import { followsMemoryLimit } from "./memory_budgets.ts";
 import { parseValue } from "../value.ts";
 import { baseKey, isChangeableForListener } from "./listener_keys.ts";
 import { CORDONED_KEY, cordonProblem } from "./cordoned_directories.ts";
@@ -60,11 +61,13 @@ interface DynamicChange {
  * Checks the dynamic settings that a scope would have after a change. Unchanged values
  * are accepted as they are: another broker may have stored them.
  *
+ * @param running The values that the broker uses and describes, which its memory limit may have lowered.
  * @throws {ConfigError} If a setting is unknown, cannot be changed while the broker runs,
  * cannot be changed for all brokers at once, has a bad value, or contradicts another.
  */
 export function checkDynamicConfig(
   { scope, before, after }: DynamicChange,
+  running?: BrokerConfig,
 ): void {
   const layer = scope === "cluster-wide" ? "clusterWide" : "thisBroker";
   for (const [key, text] of after[layer]) {
@@ -72,7 +75,7 @@ export function checkDynamicConfig(
   }
   const now = effectiveBrokerConfig(before);
   const wanted = effectiveBrokerConfig(after);
-  checkSteps(now, wanted);
+  checkSteps(now, wanted, running ?? now);
   checkBrokerConfig(wanted);
   const problem = cordonProblem(wanted);
   if (
@@ -151,7 +154,11 @@ function listenerKeyError(key: string): ConfigError | null {
   );
 }
 
-function checkSteps(now: BrokerConfig, wanted: BrokerConfig): void {
+function checkSteps(
+  now: BrokerConfig,
+  wanted: BrokerConfig,
+  running: BrokerConfig,
+): void {
   for (const key of POSITIVE) {
     if (wanted[key] === now[key] || wanted[key] > 0) continue;
     throw new ConfigError(`${key}: expected 1 or more, got ${wanted[key]}`, {
@@ -159,8 +166,13 @@ function checkSteps(now: BrokerConfig, wanted: BrokerConfig): void {
     });
   }
   for (const key of THREAD_COUNTS) {
-    const [from, to] = [now[key], wanted[key]];
-    if (to * 2 >= from && to <= from * 2) continue;
+    const to = wanted[key];
+    // So that a step from a lowered default can be undone.
+    if (followsMemoryLimit(key) && to === brokerConfig.rows[key].default) {
+      continue;
+    }
+    const from = to > now[key] ? now[key] : Math.min(now[key], running[key]);
+    if (to * 2 >= from && to <= now[key] * 2) continue;
     throw new ConfigError(
       `Dynamic thread count update validation failed for ${key}=${to}, value ` +
         (to > from

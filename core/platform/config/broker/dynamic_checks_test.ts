@@ -1,5 +1,8 @@
 import { throws } from "node:assert/strict";
-import type { BrokerConfigLayers } from "./broker_layers.ts";
+import {
+  type BrokerConfigLayers,
+  effectiveBrokerConfig,
+} from "./broker_layers.ts";
 import { ConfigError } from "../config_error.ts";
 import { checkDynamicConfig, type DynamicScope } from "./dynamic_checks.ts";
 
@@ -8,12 +11,13 @@ type Texts = { readonly [key: string]: string };
 interface Setting {
   readonly fixed?: Texts;
   readonly stored?: Texts;
+  readonly running?: Texts;
   readonly scope?: DynamicScope;
 }
 
 function check(
   wanted: Texts,
-  { fixed = {}, stored = {}, scope = "per-broker" }: Setting = {},
+  { fixed = {}, stored = {}, scope = "per-broker", running }: Setting = {},
 ): void {
   const layers = (texts: Texts): BrokerConfigLayers => {
     const dynamic = new Map(Object.entries(texts));
@@ -23,7 +27,10 @@ function check(
       thisBroker: scope === "per-broker" ? dynamic : new Map(),
     };
   };
-  checkDynamicConfig({ scope, before: layers(stored), after: layers(wanted) });
+  checkDynamicConfig(
+    { scope, before: layers(stored), after: layers(wanted) },
+    running && effectiveBrokerConfig(layers(running)),
+  );
 }
 
 Deno.test("checkDynamicConfig() rejects changes that a running broker cannot apply", () => {
@@ -101,4 +108,12 @@ Deno.test("values that another broker stored do not block other changes", () => 
     () => check({ ...stored, "a.plugin.has": "2" }, { stored }),
     /a\.plugin\.has: expected a broker setting/,
   );
+});
+
+Deno.test("a thread count that the memory limit has lowered may be doubled, and so may its default", () => {
+  const running = { "num.io.threads": "1" };
+  check({ "num.io.threads": "2" }, { running });
+  check({}, { stored: { "num.io.threads": "2" } });
+  check({ "num.io.threads": "16" }, { running });
+  throws(() => check({ "num.io.threads": "17" }, { running }), /double/);
 });
