@@ -3,7 +3,7 @@
 
 import { hostError } from "./deno/error.ts";
 import type { ClientHost, Clock } from "./host.ts";
-import { pipeContents } from "./pipe_contents.ts";
+import { pipeContents, rememberPipe } from "./pipe_contents.ts";
 
 /** The longest delay of a JavaScript timer; a longer one would fire at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -13,9 +13,6 @@ let pollInterval = 61;
 
 /** What one call of `crypto.getRandomValues` may fill. */
 const RANDOM_MAX_BYTES = 65536;
-
-/** What a shell passes for `<(…)`, and standard input. */
-const DESCRIPTOR_PATH = /^\/(dev\/stdin|(dev|proc\/self)\/fd\/\d+)$/;
 
 const clock: Clock = {
   monotonicMs: () => performance.now(),
@@ -93,8 +90,7 @@ export const systemHost: Omit<ClientHost, "net"> = {
   readFile(path: string): Uint8Array {
     try {
       const bytes = process.getBuiltinModule("node:fs").readFileSync(path);
-      if (!DESCRIPTOR_PATH.test(path)) return bytes;
-      if (bytes.length > 0) pipeContents.set(path, bytes);
+      if (bytes.length > 0) rememberPipe(path, bytes);
       return pipeContents.get(path) ?? bytes;
     } catch (error) {
       const { message } = error as Error;

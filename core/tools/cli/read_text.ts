@@ -8,7 +8,10 @@ import { readWholeFile, WHOLE_FILE_BYTES_MAX } from "./read_whole_file.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
 import type { Provisions } from "../../platform/config/providers.ts";
 import { ExitCode } from "./exit_code.ts";
-import { pipeContents } from "../../platform/host/pipe_contents.ts";
+import {
+  pipeContents,
+  rememberPipe,
+} from "../../platform/host/pipe_contents.ts";
 
 /** The name of an input source in messages. */
 export function sourceName(path: string): string {
@@ -75,7 +78,7 @@ export async function readFileOrPipe(
   try {
     const bytes = pipeContents.get(path) ??
       await readToEnd(context, pipe.read, path);
-    pipeContents.set(path, bytes);
+    rememberPipe(path, bytes);
     return bytes;
   } finally {
     pipe.close();

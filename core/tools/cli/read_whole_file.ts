@@ -2,7 +2,10 @@
 
 import { concatBytes } from "../../platform/base/bytes.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
-import { pipeContents } from "../../platform/host/pipe_contents.ts";
+import {
+  pipeContents,
+  rememberPipe,
+} from "../../platform/host/pipe_contents.ts";
 
 /** A larger file is not a hand-written one: `/dev/zero`, or records. */
 export const WHOLE_FILE_BYTES_MAX = 256 * 1024 * 1024;
@@ -37,7 +40,7 @@ export function readWholeFile(host: Host, path: string): Uint8Array {
       }
     }
     const bytes = concatBytes(chunks);
-    if (file.isPipe) pipeContents.set(path, bytes);
+    if (file.isPipe) rememberPipe(path, bytes);
     return bytes;
   } finally {
     file.close();
