@@ -3,6 +3,7 @@
 //
 //   scripts/deno run -A scripts/packaging/npm.ts
 
+import { existsSync } from "node:fs";
 import { NOTICES_FILE } from "./notices.ts";
 import { bundleProgram, run } from "./bundle.ts";
 import { buildLibrary } from "./library_bundles.ts";
@@ -21,5 +22,7 @@ await Deno.rename(work, OUTPUT);
 if (Deno.uid() === 0) {
   // After `sudo npm install`, the clone's owner must still be able to build in it and to delete it.
   const { uid, gid } = await Deno.stat(".");
-  if (uid !== 0) await run("chown", ["-hR", `${uid}:${gid}`, "dist"]);
+  // Git may rewrite its index when it looks for changes.
+  const written = ["dist", ".git/index"].filter((path) => existsSync(path));
+  if (uid !== 0) await run("chown", ["-hR", `${uid}:${gid}`, ...written]);
 }
