@@ -4,14 +4,22 @@
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
+import { parentOf } from "../../platform/wire/zookeeper/znode_path.ts";
 
 const STALL_MS = 10_000;
 const LATE_MS = 100;
-/** No later write may show that the cause is gone, so a denial is reported for this long. */
+/** No later write may show that the cause is gone, so a denial is reported for at most this long. */
 const DENIAL_MS = 60_000;
 const STALL = `no write has completed for ${
   STALL_MS / 1000
 } s (check the coordinator ensemble or the controllers)`;
+
+interface Denial {
+  readonly text: string;
+  readonly untilMs: number;
+  /** The parent of the denied znode. */
+  readonly parent: string;
+}
 
 /** Tracks the writes of one broker, and logs when they start to fail. */
 export class MetadataWrites {
@@ -19,7 +27,7 @@ export class MetadataWrites {
   readonly #logger: Logger;
   #pendingCount = 0;
   #isStalled = false;
-  #denial: { readonly text: string; readonly untilMs: number } | null = null;
+  #denial: Denial | null = null;
   #cancelTimer = (): void => {};
 
   constructor(clock: Clock, logger: Logger) {
@@ -36,10 +44,16 @@ export class MetadataWrites {
       : null;
   }
 
-  /** @returns The same promise. */
-  track<T>(write: Promise<T>): Promise<T> {
+  /**
+   * @param paths The znode of each of its operations.
+   * @returns The same promise.
+   */
+  track<T>(write: Promise<T>, paths: readonly string[]): Promise<T> {
     if (this.#pendingCount++ === 0) this.#startTimer();
-    write.then(() => this.#completed(null), (error) => this.#completed(error));
+    write.then(
+      () => this.#completed(null, paths),
+      (error) => this.#completed(error, paths),
+    );
     return write;
   }
 
@@ -55,18 +69,27 @@ export class MetadataWrites {
     });
   }
 
-  #completed(error: unknown): void {
+  #completed(error: unknown, paths: readonly string[]): void {
     this.#cancelTimer();
     if (--this.#pendingCount > 0) this.#startTimer();
     if (this.#isStalled && error === null) {
       this.#logger("Metadata writes complete again", INFO);
     }
     this.#isStalled = false;
+    const denial = this.#denial;
+    if (
+      denial !== null && error === null &&
+      paths.some((path) => parentOf(path) === denial.parent)
+    ) this.#denial = null;
     if (!isZkError(error, "NO_AUTH", "QUOTA_EXCEEDED")) return;
     const text = `${error.message} (check the znode's ACL and quota)`;
     if (this.problem === null) {
       this.#logger(`Cannot write metadata: ${text}`, WARN);
     }
-    this.#denial = { text, untilMs: this.#clock.monotonicMs() + DENIAL_MS };
+    this.#denial = {
+      text,
+      untilMs: this.#clock.monotonicMs() + DENIAL_MS,
+      parent: parentOf(paths[error.operationIndex ?? 0]),
+    };
   }
 }

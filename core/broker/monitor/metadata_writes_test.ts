@@ -2,7 +2,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
 import { nothingApplied } from "../../ensemble/server/replica.ts";
 import { sleep } from "../../platform/host/host.ts";
-import { zkErrors } from "../../platform/wire/zookeeper/errors.ts";
+import { ZkError, zkErrors } from "../../platform/wire/zookeeper/errors.ts";
 import {
   type KraftWorld,
   withKraftWorld,
@@ -88,11 +88,23 @@ Deno.test("neither a long queue of writes nor a pause of the broker is reported"
     const lines: string[] = [];
     const writes = new MetadataWrites(clock, (line) => lines.push(line));
     await Promise.all(
-      [8000, 16_000, 24_000].map((ms) => writes.track(sleep(clock, ms))),
+      [8000, 16_000, 24_000].map((ms) => writes.track(sleep(clock, ms), [])),
     );
-    writes.track(sleep(clock, 15_010));
+    writes.track(sleep(clock, 15_010), []);
     sim.stall(15_000);
     await sleep(clock, 40_000);
     deepEqual([lines, writes.problem], [[], null]);
   });
+});
+
+Deno.test("a denial is reported until a write under the same znode succeeds", async () => {
+  const writes = new MetadataWrites(simHost(1).host.clock, () => {});
+  const denied = Promise.reject(new ZkError("NO_AUTH", "/brokers/topics/a", 1));
+  await writes.track(denied, ["/config/topics/a", "/brokers/topics/a"]).catch(
+    () => {},
+  );
+  await writes.track(Promise.resolve(), ["/config/topics/b"]);
+  match(writes.problem!, /NO_AUTH/);
+  await writes.track(Promise.resolve(), ["/brokers/topics/b"]);
+  equal(writes.problem, null);
 });

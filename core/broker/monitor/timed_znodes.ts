@@ -33,13 +33,18 @@ export function timedZnodes(
     get livesUntilMs() {
       return znodes.livesUntilMs;
     },
-    create: (...given) => timed(writes.track(znodes.create(...given))),
+    create: (...given) =>
+      timed(writes.track(znodes.create(...given), [given[0]])),
     get: (...given) => timed(znodes.get(...given)),
     exists: (...given) => timed(znodes.exists(...given)),
-    set: (...given) => timed(writes.track(znodes.set(...given))),
+    set: (...given) => timed(writes.track(znodes.set(...given), [given[0]])),
     children: (...given) => timed(znodes.children(...given)),
-    delete: (...given) => timed(writes.track(znodes.delete(...given))),
-    multi: (...given) => timed(writes.track(znodes.multi(...given))),
+    delete: (...given) =>
+      timed(writes.track(znodes.delete(...given), [given[0]])),
+    multi: (...given) =>
+      timed(
+        writes.track(znodes.multi(...given), given[0].map(({ path }) => path)),
+      ),
     onState: (run) => znodes.onState(run),
     checkReconnects: (check) => znodes.checkReconnects?.(check),
     close: () => znodes.close(),
