@@ -214,9 +214,11 @@ test("a timeout outside the limits is clamped with a warning, and a value that c
 
 const TRANSFERS: Record<string, (world: MirrorWorld) => Promise<string>> = {
   "a mirror": async (world) => {
-    world.start();
+    const mirror = world.start();
     await world.caughtUp();
-    const { stdout } = await world.mirror("check --items");
+    await mirror.stop();
+    const { stdout } = await world.mirror("check --items", 1);
+    await world.a.kq("config unset group g streams.num.warmup.replicas");
     await send(world.a, streamsHeartbeat("m", -1));
     await world.mirror("promote --yes");
     return stdout;

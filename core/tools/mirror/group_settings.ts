@@ -6,7 +6,6 @@ import {
   KQ_GROUP_SETTINGS,
 } from "../../platform/config/group/group_config.ts";
 import type { Admin } from "../../client/admin.ts";
-import { ConfigResourceType } from "../../client/admin/types.ts";
 import { hasName, ifSupported, isDenied } from "../inventory/read_errors.ts";
 import {
   listConfiguredGroups,
@@ -103,30 +102,14 @@ export async function copyGroupSettings(direction: Direction): Promise<void> {
   throwFirst(results);
 }
 
-/** Whether a mirror omits this setting, because it is a streams setting that the cluster rejects. */
-export async function isOmitted(
-  admin: Admin,
-  group: string,
-  { key, value }: GroupDifference,
-): Promise<boolean> {
-  if (!isStreamsSetting(key)) return false;
-  const [{ error }] = await admin.incrementalAlterConfigs([{
-    resource: { type: ConfigResourceType.group, name: group },
-    changes: [{ name: key, value, operation: "set" }],
-  }], { validateOnly: true });
-  return isRejected(error);
-}
-
-function isRejected(error: unknown): boolean {
-  return hasName(error, "INVALID_CONFIG");
-}
-
 /** Omits the streams settings that the cluster rejects. `kq mirror check` lists them. */
 async function changeGroupSettings(
   admin: Admin,
   group: string,
   changes: readonly (readonly [key: string, value: string])[],
 ): Promise<void> {
+  const isRejected = (error: unknown): boolean =>
+    hasName(error, "INVALID_CONFIG");
   try {
     return await changeSettings(admin, group, new Map(changes), "group");
   } catch (error) {

@@ -30,12 +30,12 @@ import {
   copiesGroupSettings,
   type GroupDifference,
   groupDifferences,
-  isOmitted,
 } from "../group_settings.ts";
 import { copiesAllAccess } from "../access.ts";
 import { isPromoted } from "../topic_state.ts";
 import { isRewound } from "../offsets/synced_offsets.ts";
 import { consumersOnSource } from "./consumers.ts";
+import { isStreamsSetting } from "../../../platform/config/group/group_config.ts";
 import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
 import type { Admin } from "../../../client/admin.ts";
 
@@ -252,12 +252,8 @@ function positionFinding(
 export async function compareGroupSettings(
   comparison: Comparison,
 ): Promise<Item[]> {
-  const { flow, to, toAlias } = comparison;
-  const findingOf = async (
-    group: string,
-    difference: GroupDifference,
-  ): Promise<Finding> => {
-    const { key, value, present } = difference;
+  const { flow, toAlias } = comparison;
+  const findingOf = ({ key, value, present }: GroupDifference): Finding => {
     const what = `${key}=${value}, but ${
       present === "" ? "not set" : present ?? "unknown"
     } on ${toAlias}`;
@@ -273,19 +269,12 @@ export async function compareGroupSettings(
     if (!copiesGroupSettings(flow) || !flow.names.choosesSetting(key)) {
       return finding("excluded", `${what}: by the flow's settings`);
     }
-    return await isOmitted(to, group, difference)
-      ? finding(
-        "not transferable",
-        `${what}, which rejects that value: check the group.streams.* limits of its brokers`,
-      )
-      : overdue(comparison, "different", what);
+    const hint = isStreamsSetting(key)
+      ? ": if that lasts, check the group.streams.* limits of its brokers"
+      : "";
+    return overdue(comparison, "different", what + hint);
   };
-  const items: Item[] = [];
-  for (const [group, differences] of await groupDifferences(comparison)) {
-    const findings = await Promise.all(
-      differences.map((each) => findingOf(group, each)),
-    );
-    items.push(...itemsOf("group settings", group, findings));
-  }
-  return items;
+  return [...await groupDifferences(comparison)].flatMap((
+    [group, differences],
+  ) => itemsOf("group settings", group, differences.map(findingOf)));
 }
