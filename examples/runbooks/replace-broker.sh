@@ -11,12 +11,14 @@ offline=$(kq topic describe --unavailable -o name)
 [ -z "$offline" ] || { echo "partitions without a leader cannot be moved, in:" $offline >&2; exit 1; }
 # Fails unless NEW is running. The plan that it prints is not the plan of the replacement.
 problem=$(kq broker add "$new" --dry-run 2>&1 >/dev/null) || { status=$?; echo "$problem" >&2; exit $status; }
-if kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null; then
+if kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null &&
+  kq broker replace "$old" "$new" --dry-run >/dev/null 2>&1; then
   kq broker replace "$old" "$new" "$@"
 else
   # Apache Kafka and earlier releases would reject a caller's own removal of the voter after kq broker replace.
+  # A voter that the quorum still needs can be drained, but not removed.
   kq broker drain "$old" "$@"
   kq broker add "$new" "$@"
-  echo "to take node $old out of the cluster, run kq broker remove $old" >&2
+  echo "before you stop node $old, take it out of the cluster with kq broker remove $old" >&2
 fi
 kq wait cluster --healthy --ensemble --for 10m
