@@ -35,7 +35,7 @@ const DIFFERING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "group.coordinator.rebalance.protocols": "classic",
     "group.share.partition.max.record.locks": "200",
   },
-  "4": { "group.coordinator.rebalance.protocols": "classic,consumer,streams" },
+  "4": {},
 };
 
 /** Reads a broker's settings. @throws {ConfigError} If a value is invalid. */
