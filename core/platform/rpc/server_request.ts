@@ -40,6 +40,10 @@ export class ServerRequest implements LongPoll {
   decodedBytes = 0;
   /** Set when it is done; `null` if it gets no response. The response queue releases it. */
   reply: Reply | null = null;
+  /** Its share of `ServerMemory.waiting`. */
+  countedBytes = 0;
+  older: LongPoll | null = null;
+  newer: LongPoll | null = null;
   readonly #memory: ServerMemory;
   readonly #source: RequestSource;
   #state: "handling" | "waiting" | "polling" | "done" = "handling";
@@ -48,8 +52,6 @@ export class ServerRequest implements LongPoll {
   #response: Uint8Array | MemoryWait | null = null;
   #endWait: (() => void) | null = null;
   #isPoll = false;
-  /** Its share of `ServerMemory.waiting`. */
-  #countedBytes = 0;
 
   constructor(frame: Frame, memory: ServerMemory, source: RequestSource) {
     this.#frame = frame;
@@ -164,11 +166,11 @@ export class ServerRequest implements LongPoll {
   #enter(state: "waiting" | "polling" | "done"): void {
     assert(!this.isDone, "A request ended twice");
     const { waiting } = this.#memory;
-    if (this.#state === "waiting") waiting.count(-this.#countedBytes);
+    if (this.#state === "waiting") waiting.count(-this.countedBytes);
     else if (this.#state === "polling") waiting.deletePoll(this);
     this.#state = state;
-    this.#countedBytes = OVERHEAD_BYTES + this.decodedBytes;
-    if (state === "waiting") waiting.count(this.#countedBytes);
-    else if (state === "polling") waiting.addPoll(this, this.#countedBytes);
+    this.countedBytes = OVERHEAD_BYTES + this.decodedBytes;
+    if (state === "waiting") waiting.count(this.countedBytes);
+    else if (state === "polling") waiting.addPoll(this);
   }
 }

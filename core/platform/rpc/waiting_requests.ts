@@ -8,12 +8,17 @@ import { assert } from "../base/assert.ts";
 export interface LongPoll {
   /** Responds now. It must call `deletePoll`. */
   evict(): void;
+  /** Must not change while it waits. */
+  readonly countedBytes: number;
+  /** Its neighbors while it waits. A Map's old tables would keep ended polls alive until a full garbage collection. */
+  older: LongPoll | null;
+  newer: LongPoll | null;
 }
 
 export class WaitingRequests {
   readonly #maxBytes: number;
-  /** With their sizes; the oldest first. */
-  readonly #polls = new Map<LongPoll, number>();
+  #oldest: LongPoll | null = null;
+  #newest: LongPoll | null = null;
   #pollBytes = 0;
   #otherBytes = 0;
 
@@ -36,21 +41,30 @@ export class WaitingRequests {
     assert(this.#otherBytes >= 0, "A wait ended twice");
   }
 
-  addPoll(poll: LongPoll, sizeBytes: number): void {
-    this.#polls.set(poll, sizeBytes);
-    this.#pollBytes += sizeBytes;
+  addPoll(poll: LongPoll): void {
+    poll.older = this.#newest;
+    if (poll.older === null) this.#oldest = poll;
+    else poll.older.newer = poll;
+    this.#newest = poll;
+    this.#pollBytes += poll.countedBytes;
     // Once, because an evicted poll counts as another wait until its response is ready.
     const limitBytes = this.#limitBeside(this.#otherBytes);
     while (this.#pollBytes > limitBytes) {
-      const oldest = this.#polls.keys().next().value!;
+      const oldest = this.#oldest!;
       oldest.evict();
-      assert(!this.#polls.has(oldest), "An evicted poll still waits");
+      assert(this.#oldest !== oldest, "An evicted poll still waits");
     }
   }
 
   deletePoll(poll: LongPoll): void {
-    this.#pollBytes -= this.#polls.get(poll) ?? 0;
-    this.#polls.delete(poll);
+    const { older, newer } = poll;
+    assert(older !== null || this.#oldest === poll, "A poll ended twice");
+    if (older === null) this.#oldest = newer;
+    else older.newer = newer;
+    if (newer === null) this.#newest = older;
+    else newer.older = older;
+    poll.older = poll.newer = null;
+    this.#pollBytes -= poll.countedBytes;
   }
 
   /** Each kind of wait is sure of one half, so that a large rebalance does not end all polls. */
