@@ -10,6 +10,8 @@ import { freePorts } from "../../../testing/free_ports.ts";
 import { MIB } from "../../base/units.ts";
 import { type Connection, HostError } from "../host.ts";
 import { usesFastPath } from "../linux/fast_paths.ts";
+import { systemHost } from "../system_host.ts";
+import { CROWDED_MS, Turn } from "../turns.ts";
 import { DenoNet } from "./net.ts";
 import { STEP_BYTES, TlsStream } from "./tls_stream.ts";
 
@@ -110,6 +112,26 @@ test(
       await setImmediate();
     }
     ok(isWritten);
+  },
+);
+
+test(
+  "an accepted connection waits for its turn after a large read, but not after a small one",
+  async (client, server) => {
+    const turn = new Turn(systemHost.clock);
+    const target = new Uint8Array(MIB);
+    for (
+      const [sizeBytes, mustWait] of [[100, false], [10_000, true]] as const
+    ) {
+      await turn.next();
+      turn.use(CROWDED_MS);
+      for (const size of [sizeBytes, sizeBytes, 1]) {
+        await client.write(new Uint8Array(size));
+        await server.read(target);
+      }
+      // A wait begins a new round, in which this turn is no longer over.
+      strictEqual(turn.use(0.001), !mustWait);
+    }
   },
 );
 

@@ -5,6 +5,7 @@
 
 import type { Socket } from "node:net";
 import type { FileRange } from "../../base/file_range.ts";
+import { MIB } from "../../base/units.ts";
 import { duplicateDescriptor } from "../deno/tls_handle.ts";
 import { STEP_BYTES } from "../deno/tls_stream.ts";
 import type { Connection } from "../host.ts";
@@ -15,12 +16,17 @@ import { limitUnsentBytes } from "../linux/unsent_bytes.ts";
 import { NodeConnection, nodeError } from "../node/connection.ts";
 import { NARROW_BYTES, socketBuffers } from "../node/socket_buffers.ts";
 import { systemHost } from "../system_host.ts";
+import { Turn } from "../turns.ts";
 import { RangeReader } from "./range_reader.ts";
 import { SendTurns } from "./send_turns.ts";
 
 type Piece = Uint8Array | FileRange;
 
 const BLOCK_BYTES = 4 * STEP_BYTES;
+/** Small requests never wait for a turn here, but the reads of a narrow socket do. */
+const COUNTED_MIN_BYTES = NARROW_BYTES / 2;
+/** An estimate, because the runtime decrypts before it calls us. */
+const READ_BYTES_PER_MS = MIB;
 /** A block of each of these takes less than one turn, so they need not wait for turns. */
 const FEW_SENDERS = 16;
 /** This thread verifies a range before each read, so no change can come in between. */
@@ -36,6 +42,8 @@ let writingBytes = 0;
 export class AcceptedConnection extends NodeConnection {
   readonly writePieces?: Connection["writePieces"];
   readonly #socket: Socket;
+  readonly #turn = new Turn(systemHost.clock);
+  #isTurnOver = false;
   #isNarrow = false;
 
   constructor(socket: Socket, certificate: Uint8Array | null) {
@@ -46,6 +54,22 @@ export class AcceptedConnection extends NodeConnection {
       this.writePieces = this.#writePieces;
     }
   }
+
+  /** Large reads take turns. Otherwise they would prolong the round for which followers and small requests wait. */
+  override read(target: Uint8Array): Promise<number | null> {
+    if (this.#isTurnOver) {
+      this.#isTurnOver = false;
+      return this.#turn.next().then(() => this.read(target));
+    }
+    const reading = super.read(target);
+    return target.length < STEP_BYTES ? reading : reading.then(this.#countRead);
+  }
+
+  readonly #countRead = (count: number | null): number | null => {
+    this.#isTurnOver = count !== null && count >= COUNTED_MIN_BYTES &&
+      this.#turn.use(count / READ_BYTES_PER_MS);
+    return count;
+  };
 
   async #writePieces(pieces: readonly Piece[]): Promise<void> {
     const source = new PieceSource(pieces);
