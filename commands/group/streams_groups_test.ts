@@ -218,9 +218,9 @@ const TRANSFERS: Record<string, (world: MirrorWorld) => Promise<string>> = {
     await world.caughtUp();
     await mirror.stop();
     const { stdout } = await world.mirror("check --items", 1);
-    await world.a.kq("config unset group g streams.num.warmup.replicas");
     await send(world.a, streamsHeartbeat("m", -1));
-    await world.mirror("promote --yes");
+    const { stderr } = await world.mirror("promote --yes", 1);
+    match(stderr, /streams.num.warmup.replicas/);
     return stdout;
   },
   "a backup": async ({ a, b }) => {

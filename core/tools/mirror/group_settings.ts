@@ -102,7 +102,7 @@ export async function copyGroupSettings(direction: Direction): Promise<void> {
   throwFirst(results);
 }
 
-/** Omits the streams settings that the cluster rejects. `kq mirror check` lists them. */
+/** If the cluster rejects a streams setting, copies the other settings before it throws. */
 async function changeGroupSettings(
   admin: Admin,
   group: string,
@@ -110,10 +110,12 @@ async function changeGroupSettings(
 ): Promise<void> {
   const isRejected = (error: unknown): boolean =>
     hasName(error, "INVALID_CONFIG");
+  let rejection: unknown;
   try {
     return await changeSettings(admin, group, new Map(changes), "group");
   } catch (error) {
     if (!isRejected(error)) throw error;
+    rejection = error;
   }
   const required = changes.filter(([key]) => !isStreamsSetting(key));
   await changeSettings(admin, group, new Map(required), "group");
@@ -124,4 +126,5 @@ async function changeGroupSettings(
       },
     );
   }
+  throw rejection;
 }

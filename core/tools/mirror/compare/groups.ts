@@ -270,7 +270,7 @@ export async function compareGroupSettings(
       return finding("excluded", `${what}: by the flow's settings`);
     }
     const hint = isStreamsSetting(key)
-      ? ": if that lasts, check the group.streams.* limits of its brokers"
+      ? ": if the difference persists, check the group.streams.* limits of its brokers"
       : "";
     return overdue(comparison, "different", what + hint);
   };
