@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Replaces node OLD, which may be dead, with the running node NEW, and waits until the cluster is healthy.
-# Stop OLD afterwards.
+# Stop OLD afterwards, unless the script asks you to remove it first.
 set -euo pipefail
 [ $# -eq 2 ] || { [ $# -eq 4 ] && [ "$3" = --throttle ]; } || { echo "usage: $0 OLD NEW [--throttle RATE]" >&2; exit 2; }
 old=$1 new=$2
@@ -11,12 +11,14 @@ offline=$(kq topic describe --unavailable -o name)
 [ -z "$offline" ] || { echo "partitions without a leader cannot be moved, in:" $offline >&2; exit 1; }
 # Fails unless NEW is running. The plan that it prints is not the plan of the replacement.
 problem=$(kq broker add "$new" --dry-run 2>&1 >/dev/null) || { status=$?; echo "$problem" >&2; exit $status; }
-if kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null &&
-  kq broker replace "$old" "$new" --dry-run >/dev/null 2>&1; then
+# Exit code 3 means that OLD cannot be removed yet, as when the quorum needs it. It can still be drained.
+may_remove() {
+  problem=$(kq broker replace "$old" "$new" --dry-run 2>&1 >/dev/null) || [ $? -ne 3 ] || { echo "$problem" >&2; return 1; }
+}
+if kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null && may_remove; then
   kq broker replace "$old" "$new" "$@"
 else
   # Apache Kafka and earlier releases would reject a caller's own removal of the voter after kq broker replace.
-  # A voter that the quorum still needs can be drained, but not removed.
   kq broker drain "$old" "$@"
   kq broker add "$new" "$@"
   echo "before you stop node $old, take it out of the cluster with kq broker remove $old" >&2
