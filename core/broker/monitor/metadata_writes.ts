@@ -17,8 +17,19 @@ const STALL = `no write has completed for ${
 interface Denial {
   readonly text: string;
   readonly untilMs: number;
-  /** The parent of the denied znode. */
-  readonly parent: string;
+  readonly permission: string;
+}
+
+interface Operation {
+  readonly kind: "create" | "delete" | "set" | "check";
+  readonly path: string;
+}
+
+/** Equal for operations that need the same permission of the same znode. */
+function permissionOf({ kind, path }: Operation): string {
+  return `${kind} ${
+    kind === "create" || kind === "delete" ? parentOf(path) : path
+  }`;
 }
 
 /** Tracks the writes of one broker, and logs when they start to fail. */
@@ -44,15 +55,12 @@ export class MetadataWrites {
       : null;
   }
 
-  /**
-   * @param paths The znode of each of its operations.
-   * @returns The same promise.
-   */
-  track<T>(write: Promise<T>, paths: readonly string[]): Promise<T> {
+  /** @returns The same promise. */
+  track<T>(write: Promise<T>, operations: readonly Operation[]): Promise<T> {
     if (this.#pendingCount++ === 0) this.#startTimer();
     write.then(
-      () => this.#completed(null, paths),
-      (error) => this.#completed(error, paths),
+      () => this.#completed(null, operations),
+      (error) => this.#completed(error, operations),
     );
     return write;
   }
@@ -69,7 +77,7 @@ export class MetadataWrites {
     });
   }
 
-  #completed(error: unknown, paths: readonly string[]): void {
+  #completed(error: unknown, operations: readonly Operation[]): void {
     this.#cancelTimer();
     if (--this.#pendingCount > 0) this.#startTimer();
     if (this.#isStalled && error === null) {
@@ -79,7 +87,7 @@ export class MetadataWrites {
     const denial = this.#denial;
     if (
       denial !== null && error === null &&
-      paths.some((path) => parentOf(path) === denial.parent)
+      operations.some((each) => permissionOf(each) === denial.permission)
     ) this.#denial = null;
     if (!isZkError(error, "NO_AUTH", "QUOTA_EXCEEDED")) return;
     const text = `${error.message} (check the znode's ACL and quota)`;
@@ -89,7 +97,7 @@ export class MetadataWrites {
     this.#denial = {
       text,
       untilMs: this.#clock.monotonicMs() + DENIAL_MS,
-      parent: parentOf(paths[error.operationIndex ?? 0]),
+      permission: permissionOf(operations[error.operationIndex ?? 0]),
     };
   }
 }

@@ -97,14 +97,26 @@ Deno.test("neither a long queue of writes nor a pause of the broker is reported"
   });
 });
 
-Deno.test("a denial is reported until a write under the same znode succeeds", async () => {
+Deno.test("a denial is reported until a write that needs the same permission succeeds", async () => {
   const writes = new MetadataWrites(simHost(1).host.clock, () => {});
-  const denied = Promise.reject(new ZkError("NO_AUTH", "/brokers/topics/a", 1));
-  await writes.track(denied, ["/config/topics/a", "/brokers/topics/a"]).catch(
-    () => {},
-  );
-  await writes.track(Promise.resolve(), ["/config/topics/b"]);
-  match(writes.problem!, /NO_AUTH/);
-  await writes.track(Promise.resolve(), ["/brokers/topics/b"]);
-  equal(writes.problem, null);
+  const write = (kind: "create" | "set", path: string, isDenied = false) =>
+    writes.track(
+      isDenied
+        ? Promise.reject(new ZkError("NO_AUTH", path, 1))
+        : Promise.resolve(),
+      [{ kind: "check", path: "/epoch" }, { kind, path }],
+    ).catch(() => {});
+  for (
+    const [kind, unrelated, related] of [["create", "/c/d", "/b"], [
+      "set",
+      "/b",
+      "/a",
+    ]] as const
+  ) {
+    await write(kind, "/a", true);
+    await write(kind, unrelated);
+    match(writes.problem!, /NO_AUTH/);
+    await write(kind, related);
+    equal(writes.problem, null);
+  }
 });

@@ -34,16 +34,29 @@ export function timedZnodes(
       return znodes.livesUntilMs;
     },
     create: (...given) =>
-      timed(writes.track(znodes.create(...given), [given[0]])),
+      timed(
+        writes.track(znodes.create(...given), [{
+          kind: "create",
+          path: given[0],
+        }]),
+      ),
     get: (...given) => timed(znodes.get(...given)),
     exists: (...given) => timed(znodes.exists(...given)),
-    set: (...given) => timed(writes.track(znodes.set(...given), [given[0]])),
+    set: (...given) =>
+      timed(
+        writes.track(znodes.set(...given), [{ kind: "set", path: given[0] }]),
+      ),
     children: (...given) => timed(znodes.children(...given)),
     delete: (...given) =>
-      timed(writes.track(znodes.delete(...given), [given[0]])),
+      timed(
+        writes.track(znodes.delete(...given), [{
+          kind: "delete",
+          path: given[0],
+        }]),
+      ),
     multi: (...given) =>
       timed(
-        writes.track(znodes.multi(...given), given[0].map(({ path }) => path)),
+        writes.track(znodes.multi(...given), given[0]),
       ),
     onState: (run) => znodes.onState(run),
     checkReconnects: (check) => znodes.checkReconnects?.(check),
