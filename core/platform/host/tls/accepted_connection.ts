@@ -42,7 +42,7 @@ let writingBytes = 0;
 export class AcceptedConnection extends NodeConnection {
   readonly writePieces?: Connection["writePieces"];
   readonly #socket: Socket;
-  readonly #turn = new Turn(systemHost.clock);
+  readonly #readTurn = new Turn(systemHost.clock);
   #isTurnOver = false;
   #isNarrow = false;
 
@@ -59,15 +59,16 @@ export class AcceptedConnection extends NodeConnection {
   override read(target: Uint8Array): Promise<number | null> {
     if (this.#isTurnOver) {
       this.#isTurnOver = false;
-      return this.#turn.next().then(() => this.read(target));
+      return this.#readTurn.next().then(() => this.read(target));
     }
     const reading = super.read(target);
+    // A connection with small requests has a small buffer, and is spared a promise.
     return target.length < STEP_BYTES ? reading : reading.then(this.#countRead);
   }
 
   readonly #countRead = (count: number | null): number | null => {
     this.#isTurnOver = count !== null && count >= COUNTED_MIN_BYTES &&
-      this.#turn.use(count / READ_BYTES_PER_MS);
+      this.#readTurn.use(count / READ_BYTES_PER_MS);
     return count;
   };
 
