@@ -27,6 +27,7 @@ const join = (name: string, on: string, table = "prices", rest = ""): string =>
 
 interface Scene {
   server: SimSqlServer;
+  readonly startMs: number;
   /** Runs statements, and gives the queries some time. */
   run(statements: string, waitMs?: number): Promise<void>;
   pull(name: string): ReturnType<SimSqlServer["pull"]>;
@@ -43,6 +44,7 @@ function test(
     withSqlBroker(1, async (world) => {
       const scene: Scene = {
         server: await new SimSqlServer(world).start(),
+        startMs: Math.floor(world.zk.host.clock.wallMs()),
         async run(statements, waitMs = 3000) {
           await scene.server.run(statements);
           await sleep(world.zk.host.clock, waitMs);
@@ -377,6 +379,26 @@ for (const [name, backfill] of Object.entries(BACKFILLS)) {
     ok(holds ? rows.length === 0 : rows.length >= 15, `${rows.length} windows`);
   });
 }
+
+test("the first match of a delayed feed counts in a window that the other partition has passed", async ({ run, pull, startMs }) => {
+  await run(
+    `CREATE STREAM live AS SELECT * FROM orders WHERE item = 'a';
+    CREATE TABLE n AS SELECT item, COUNT(*) c FROM live WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 0 SECONDS) GROUP BY item EMIT FINAL;`,
+  );
+  for (let step = 1; step <= 120; step++) {
+    const ms = startMs + step * 250, item = step === 110 ? "a" : "b";
+    await run(
+      `INSERT INTO orders (ROWTIME, id, item) VALUES (${
+        ms - 5000
+      }, 'd', '${item}'); ${order(ms)}`,
+      200,
+    );
+  }
+  await run(order(startMs + 60_000), 10_000);
+  const { rows, dropped } = await pull("n");
+  equal(dropped, undefined);
+  equal(sum(rows.map((row) => Number(row.split(",").at(-1)))), 121);
+});
 
 for (
   const [window, emit, copies] of [

@@ -227,8 +227,7 @@ export class LocalTask {
     emitted.delete(MetadataKey.filtered);
     emitted.delete(MetadataKey.filteredAt);
     if (this.#filterTime?.hasOutput) emitted.set(MetadataKey.hasOutput, 1);
-    const filteredMs =
-      this.#filterTime?.atCommit(this.#nowMs(), engine.streamTimeMs) ?? 0;
+    const filteredMs = this.#filterTime?.atCommit(this.#nowMs(), engine) ?? 0;
     return (isTracked ? this.inputs! : engine.positions()).flatMap(
       ({ topic }) => {
         const offset = this.nextOffset({ topic, partition }, consumer);
