@@ -144,7 +144,7 @@ export function readChecksums(
   const index = Math.max(0, segments.floorIndex(startOffset));
   const segment = segments.at(index)!;
   const { verifiesRecords } = range;
-  const cold = mayWait &&
+  const cold = mayWait && segment.log.isReadingCold() &&
     prefetchRead(segment, startOffset, verifiesRecords ? READ_BYTES_MAX : 0);
   if (cold) return cold;
   const segmentEnd = segments.endOffset(index, log.logEndOffset);

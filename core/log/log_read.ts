@@ -55,6 +55,7 @@ function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
     assertReadable(segment, offset);
     assertNotMissing(segment);
     const cold = request.onCold &&
+      (request.expectsCold || segment.log.isReadingCold()) &&
       prefetchRead(segment, offset, request.maxBytes);
     if (cold) {
       request.onCold!(cold);

@@ -174,6 +174,8 @@ export interface ReadOptions {
   readonly withAborted?: boolean;
   /** If set, a read that would wait for the device calls this and returns no batches. */
   readonly onCold?: (read: ColdRead) => void;
+  /** Probes the page cache for `onCold`, even if no recent read was cold. */
+  readonly expectsCold?: boolean;
   /** For followers, which check each batch themselves: the read does not wait for the device to check headers. */
   readonly skipsColdHeaders?: boolean;
 }

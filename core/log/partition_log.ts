@@ -458,6 +458,7 @@ export class PartitionLog {
         upToOffset: options.upToOffset,
         withAborted: options.withAborted,
         onCold: options.onCold,
+        expectsCold: options.expectsCold,
         skipsColdHeaders: options.skipsColdHeaders,
         offset,
         logEndOffset: this.logEndOffset,

@@ -1,4 +1,4 @@
-import { equal, ok } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import { type Disk, sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
@@ -6,6 +6,7 @@ import {
   TestBroker,
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
+import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import {
   fetchRequest,
@@ -93,3 +94,49 @@ Deno.test("a cold lookup by timestamp waits for its indexes and batches too", as
   equal(loaded.join(), "timeindex,index,log");
   equal((await readCold(findTimestamp, { staysCached: false })).length, 3);
 });
+
+// Seeds choose whether the leader sends from files.
+for (const seed of [1, 2, 3, 4]) {
+  Deno.test(`a follower's cold backlog is loaded once, while other partitions are replicated (seed ${seed})`, () =>
+    withBrokers(2, async (world) => {
+      const { clock } = world.zk.host;
+      for (const name of ["old", "live"]) {
+        await world.broker(1).broker.cluster.createTopic({
+          name,
+          assignments: new Map([[0, [1, 2]]]),
+        });
+      }
+      await sleep(clock, 2000);
+      const client = await world.broker(1).connect();
+      const large = (): Uint8Array => batchOf(["x".repeat(2000)]);
+      await produceOne(client, "old", large());
+      const loaded = Promise.withResolvers<void>();
+      let loadCount = 0;
+      const disk: Disk = world.machines[0].host.disk;
+      disk.prefetch = ({ path }) => {
+        if (!path.includes("old-0")) return null;
+        loadCount++;
+        return loaded.promise;
+      };
+      const waiting = produceOne(
+        await world.broker(1).connect(),
+        "old",
+        large(),
+      );
+      await sleep(clock, 100);
+      for (let i = 0; i < 3; i++) {
+        equal((await produceOne(client, "live", batchOf(["y"]))).errorCode, 0);
+      }
+      const endOffsetOf = (topic: string): number =>
+        world.broker(2).broker.logDirs.log(topic, 0)!.logEndOffset;
+      deepEqual([endOffsetOf("live"), endOffsetOf("old"), loadCount], [
+        3,
+        1,
+        1,
+      ]);
+      disk.prefetch = () => null;
+      loaded.resolve();
+      equal((await waiting).errorCode, 0);
+      equal(endOffsetOf("old"), 2);
+    }, { seed, overridesOf: () => ({ "replica.fetch.max.bytes": "1000" }) }));
+}

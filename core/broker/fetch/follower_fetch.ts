@@ -95,8 +95,6 @@ class FollowerFetch {
   #caughtUp: Followed<Partition>[] = [];
   /** True if the response is sent before the maximum wait. */
   #isHurried = false;
-  /** The bytes that the current pass has started to load into the page cache. */
-  #coldBytes = 0;
 
   constructor(
     open: OpenSession,
@@ -160,7 +158,7 @@ class FollowerFetch {
     const found: Found[] = [];
     let byteCount = 0;
     let hasNews = false;
-    this.#coldBytes = 0;
+    let coldBytes = 0;
     this.#caughtUp = [];
     for (const followed of session.marked()) {
       if (this.#isCaughtUp(followed)) {
@@ -168,10 +166,11 @@ class FollowerFetch {
         continue;
       }
       const one = this.#readOne(followed, {
-        bytesLeft: Math.max(0, this.#maxBytes - byteCount - this.#coldBytes),
-        isFirst: byteCount + this.#coldBytes === 0,
+        bytesLeft: Math.max(0, this.#maxBytes - byteCount - coldBytes),
+        isFirst: byteCount + coldBytes === 0,
       });
       byteCount += one.bytes;
+      coldBytes += followed.loadingBytes;
       hasNews ||= one.isNews;
       found.push(one);
     }
@@ -227,9 +226,13 @@ class FollowerFetch {
           : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
       );
     }
-    // A throttled follower still reports its position.
-    const isHeld = throttle.waitMs(partition) > 0 &&
-      !partition.leadership.isr.includes(this.#follower.brokerId);
+    const isInSync = partition.leadership.isr.includes(this.#follower.brokerId);
+    // A file send waits for cold records by itself, but delays acks=all for the other partitions.
+    const expectsCold = followed.hasBacklog && isInSync;
+    // A follower that waits for the device or for its throttle still reports its position.
+    const isHeld = followed.loadingBytes > 0 ||
+      (throttle.waitMs(partition) > 0 &&
+        !isInSync);
     try {
       const read = readPartition(partition, {
         topicKey,
@@ -245,13 +248,17 @@ class FollowerFetch {
         minOneBatch: isFirst && !isHeld,
         isCommittedOnly: false,
         isFollower: true,
-        // The partition stays marked. sendfile does its own waiting off the event loop.
-        onCold: this.#context.connection.sendsFiles
-          ? undefined
-          : ({ loaded, sizeBytes }) => {
-            this.#coldBytes += sizeBytes;
-            void loaded.then(() => this.#open.waiting.wake());
-          },
+        expectsCold,
+        // The partition stays marked.
+        onCold: expectsCold || !this.#context.connection.sendsFiles
+          ? ({ loaded, sizeBytes }) => {
+            followed.loadingBytes = sizeBytes;
+            void loaded.then(() => {
+              followed.loadingBytes = 0;
+              this.#open.waiting.wake();
+            });
+          }
+          : undefined,
       });
       if (!read.hasDivergingEpoch) this.#report(partition, followed);
       return foundOf(followed, partition, read);
@@ -296,6 +303,7 @@ class FollowerFetch {
       const mayBePartial = each.bytes > 0 && byteCount > 0;
       byteCount += each.bytes;
       if (!each.isStarved) {
+        followed.hasBacklog = each.bytes >= followed.maxBytes;
         session.sent(followed, { highWatermark, startOffset }, mayBePartial);
       }
       if (!isNews) continue;

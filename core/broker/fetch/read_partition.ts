@@ -59,7 +59,8 @@ export interface Conversion {
   readonly isAtEnd: boolean;
 }
 
-interface PartitionReadOptions {
+interface PartitionReadOptions
+  extends Pick<ReadOptions, "onCold" | "expectsCold"> {
   /** Without it, only local records are read. */
   readonly tiered?: Pick<RemoteLogs, "read" | "newReplicaStart">;
   readonly apiVersion: number;
@@ -72,7 +73,6 @@ interface PartitionReadOptions {
   readonly isFollower?: boolean;
   /** Any replica will do, not just the leader. */
   readonly fromAnyReplica?: boolean;
-  readonly onCold?: ReadOptions["onCold"];
   /** The caller down-converts; see `PartitionRead.conversion`. */
   readonly defersConversion?: boolean;
 }
@@ -159,6 +159,7 @@ function readVisible(
     upToOffset: isFull ? 0 : visibleEnd,
     withAborted: options.isCommittedOnly,
     onCold: options.onCold,
+    expectsCold: options.expectsCold,
     skipsColdHeaders: options.isFollower,
   };
   return options.tiered?.read(partition, log, wanted.fetchOffset, limits) ??

@@ -28,7 +28,23 @@ export function prefetchRead(
   offset: number,
   maxBytes: number,
 ): ColdRead | null {
-  return segment.log.isReadingCold() ? load(segment, offset, maxBytes) : null;
+  let position = segment.recentPosition(offset);
+  if (position === null) {
+    const loaded = segment.offsetFile.prefetch(0, segment.offsetIndexBytes);
+    if (loaded !== null) {
+      return { loaded, sizeBytes: Math.min(maxBytes, segment.sizeBytes) };
+    }
+    position = segment.offsetIndex.floorPosition(offset);
+  }
+  const remainingBytes = segment.sizeBytes - position;
+  const sizeBytes = Math.min(maxBytes + SEARCHED_BYTES, remainingBytes);
+  const aheadBytes = Math.min(
+    2 * sizeBytes,
+    READ_AHEAD_BYTES_MAX,
+    remainingBytes - sizeBytes,
+  );
+  const loaded = segment.log.prefetch(position, sizeBytes, aheadBytes);
+  return loaded === null ? null : { loaded, sizeBytes };
 }
 
 /** Starts to load the ends of the files, which `Segment.largestTimestamp` reads once. */
@@ -55,29 +71,5 @@ export function prefetchTimestamp(
   const loaded = segment.timeFile.prefetch(0, timeIndex.writtenBytes);
   if (loaded !== null) return loaded;
   const offset = timeIndex.floor(timestampMs)?.offset ?? segment.baseOffset;
-  return load(segment, offset, 0)?.loaded ?? null;
-}
-
-function load(
-  segment: Segment,
-  offset: number,
-  maxBytes: number,
-): ColdRead | null {
-  let position = segment.recentPosition(offset);
-  if (position === null) {
-    const loaded = segment.offsetFile.prefetch(0, segment.offsetIndexBytes);
-    if (loaded !== null) {
-      return { loaded, sizeBytes: Math.min(maxBytes, segment.sizeBytes) };
-    }
-    position = segment.offsetIndex.floorPosition(offset);
-  }
-  const remainingBytes = segment.sizeBytes - position;
-  const sizeBytes = Math.min(maxBytes + SEARCHED_BYTES, remainingBytes);
-  const aheadBytes = Math.min(
-    2 * sizeBytes,
-    READ_AHEAD_BYTES_MAX,
-    remainingBytes - sizeBytes,
-  );
-  const loaded = segment.log.prefetch(position, sizeBytes, aheadBytes);
-  return loaded === null ? null : { loaded, sizeBytes };
+  return prefetchRead(segment, offset, 0)?.loaded ?? null;
 }

@@ -84,7 +84,8 @@ export function prefetch(
   if (system === null || range.sizeBytes <= 0) return null;
   const { path, position, sizeBytes } = range;
   const wanted = { path, position, sizeBytes: sizeBytes + aheadBytes };
-  if (warmRanges.has(wanted, monotonicMs())) return null;
+  const nowMs = monotonicMs();
+  if (nowMs < suspendedUntilMs || warmRanges.has(wanted, nowMs)) return null;
   const file = openDescriptor(system, path, "read");
   if (file < 0) return null;
   const ahead = {

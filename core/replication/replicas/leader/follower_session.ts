@@ -26,6 +26,10 @@ export interface Followed<P> {
   lastFetchedEpoch: number;
   /** Whether the partition knows the follower's position, and has only moved its high watermark since. */
   isReported: boolean;
+  /** Whether the last records that were sent filled `maxBytes`. */
+  hasBacklog: boolean;
+  /** Its next records that are being loaded into the page cache. */
+  loadingBytes: number;
   /** The high watermark last sent to the follower. */
   sentHighWatermark: number;
   sentStartOffset: number;
@@ -97,6 +101,8 @@ export class FollowerSession<P> {
         ...wanted,
         partition: null,
         isReported: false,
+        hasBacklog: false,
+        loadingBytes: 0,
         sentHighWatermark: -1,
         sentStartOffset: -1,
       };
