@@ -2,6 +2,7 @@
 // meanwhile, because pings and reads do not pass through the ensemble's leader.
 
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
+import type { ZnodeOperation } from "../../platform/coordination/znode_client.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { parentOf } from "../../platform/wire/zookeeper/znode_path.ts";
@@ -20,10 +21,7 @@ interface Denial {
   readonly permission: string;
 }
 
-interface Operation {
-  readonly kind: "create" | "delete" | "set" | "check";
-  readonly path: string;
-}
+export type Operation = Pick<ZnodeOperation, "kind" | "path">;
 
 /** Equal for operations that need the same permission of the same znode. */
 function permissionOf({ kind, path }: Operation): string {

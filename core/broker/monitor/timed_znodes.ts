@@ -5,7 +5,7 @@ import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import type { SessionMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
-import { MetadataWrites } from "./metadata_writes.ts";
+import { MetadataWrites, type Operation } from "./metadata_writes.ts";
 
 /** @param znodes Must be connected. */
 export function timedZnodes(
@@ -26,6 +26,8 @@ export function timedZnodes(
     call.then(end, end);
     return call;
   };
+  const write = <T>(kind: Operation["kind"], path: string, call: Promise<T>) =>
+    timed(writes.track(call, [{ kind, path }]));
   return {
     get sessionId() {
       return znodes.sessionId;
@@ -33,31 +35,13 @@ export function timedZnodes(
     get livesUntilMs() {
       return znodes.livesUntilMs;
     },
-    create: (...given) =>
-      timed(
-        writes.track(znodes.create(...given), [{
-          kind: "create",
-          path: given[0],
-        }]),
-      ),
+    create: (...given) => write("create", given[0], znodes.create(...given)),
     get: (...given) => timed(znodes.get(...given)),
     exists: (...given) => timed(znodes.exists(...given)),
-    set: (...given) =>
-      timed(
-        writes.track(znodes.set(...given), [{ kind: "set", path: given[0] }]),
-      ),
+    set: (...given) => write("set", given[0], znodes.set(...given)),
     children: (...given) => timed(znodes.children(...given)),
-    delete: (...given) =>
-      timed(
-        writes.track(znodes.delete(...given), [{
-          kind: "delete",
-          path: given[0],
-        }]),
-      ),
-    multi: (...given) =>
-      timed(
-        writes.track(znodes.multi(...given), given[0]),
-      ),
+    delete: (...given) => write("delete", given[0], znodes.delete(...given)),
+    multi: (...given) => timed(writes.track(znodes.multi(...given), given[0])),
     onState: (run) => znodes.onState(run),
     checkReconnects: (check) => znodes.checkReconnects?.(check),
     close: () => znodes.close(),
