@@ -13,7 +13,7 @@ offline=$(kq topic describe --unavailable -o name)
 problem=$(kq broker add "$new" --dry-run 2>&1 >/dev/null) || { status=$?; echo "$problem" >&2; exit $status; }
 # Exit code 3 means that OLD cannot be removed yet, as when the quorum needs it. It can still be drained.
 may_remove() {
-  problem=$(kq broker replace "$old" "$new" --dry-run 2>&1 >/dev/null) || [ $? -ne 3 ] || { echo "$problem" >&2; return 1; }
+  problem=$(kq broker replace "$old" "$new" --dry-run 2>&1 >/dev/null) || [ $? -ne 3 ] || { echo "${problem%; nothing was changed}" >&2; return 1; }
 }
 if kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null && may_remove; then
   kq broker replace "$old" "$new" "$@"
