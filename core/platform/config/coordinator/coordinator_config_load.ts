@@ -138,14 +138,13 @@ export function loadCoordinatorConfig(
   check(config, positions);
   doubts.push(...doubtful(servers));
   // JVM flags without the prefix only tune, and kq 0.12 started with them.
-  const isTuningFlag = (key: string): boolean =>
-    sources.properties?.some((flag) => flag.key === key) ?? false;
-  const [remark] = [
+  const namesTuningFlag = (remark: string): boolean =>
+    sources.properties?.some(({ key }) => remark.startsWith(`${key}: `)) ??
+      false;
+  const remark = [
     ...doubts,
-    ...withoutEffect.filter((key) => !isTuningFlag(key)).map((key) =>
-      `${key}: without effect in kq`
-    ),
-  ];
+    ...withoutEffect.map((key) => `${key}: without effect in kq`),
+  ].find((each) => !namesTuningFlag(each));
   if (sources.strict && remark !== undefined) {
     throw new ConfigError(`${remark} (--strict rejects it)`);
   }

@@ -260,7 +260,7 @@ Deno.test("a malformed system property is corrected with a warning, as in Java",
   equal(doubts.length, 3);
 });
 
-Deno.test("--strict only reports a JVM flag that has no prefix and no effect", () => {
+Deno.test("--strict only reports an unused or malformed JVM flag that has no prefix", () => {
   const loadFlag = (key: string) =>
     loadCoordinatorConfig({
       properties: [{ key, text: "true", source: "JVMFLAGS" }],
@@ -268,4 +268,9 @@ Deno.test("--strict only reports a JVM flag that has no prefix and no effect", (
     });
   deepEqual(loadFlag("leader.nodelay").withoutEffect, ["leader.nodelay"]);
   throws(() => loadFlag("zookeeper.leader.nodelay"), /--strict rejects it/);
+  const interval = "znode.container.checkIntervalMs";
+  deepEqual(loadFlag(interval).doubts, [
+    `${interval}: true is treated as 60000, as in ZooKeeper`,
+  ]);
+  throws(() => loadFlag(`zookeeper.${interval}`), /--strict rejects it/);
 });
