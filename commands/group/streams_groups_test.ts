@@ -115,14 +115,18 @@ test("offsets and internal topics of a running application change only with --li
   await start(a);
   for (
     const line of [
-      "streams reset g --execute",
       "offset reset g --topic t --to-earliest --execute",
       "group delete g --yes",
     ]
   ) {
     ok((await a.attempt(line)).exitCode > 0, line);
   }
-  match((await a.attempt("streams reset g")).stderr, /g is active on/);
+  for (const flags of ["--execute", "--to 2 --execute"]) {
+    const { exitCode, stderr } = await a.attempt(`streams reset g ${flags}`);
+    equal(exitCode, 3, stderr);
+    match(stderr, /the group is active/);
+  }
+  ok((await a.kq("topic list -o name")).includes(CHANGELOG_TOPIC));
   await a.kq("streams reset g --execute --live");
   deepEqual(await a.kq("topic list -o name"), ["t"]);
   const [{ state, lag }] = await rows(a, "group describe g");
@@ -130,6 +134,7 @@ test("offsets and internal topics of a running application change only with --li
 });
 
 test("a reset names each host once, and then the steps that are left", async ({ a }) => {
+  await a.kq("group delete g --yes");
   await start(a);
   await send(a, streamsJoin("n"));
   match((await a.attempt("streams reset g")).stderr, /active on [^,]+: stop/);

@@ -113,9 +113,7 @@ export default command({
       const streamsGroup = classic.state === "Dead"
         ? await findStreamsGroup(admin, application)
         : null;
-      if (!flags.live) {
-        rejectRunning(application, (streamsGroup ?? classic).members);
-      }
+      if (!flags.live) rejectRunning(application, classic.members);
       if (streamsGroup !== null) {
         context.note(
           "note: the streams group keeps its topology; to change the topology after the reset, " +
@@ -147,6 +145,10 @@ export default command({
         ),
         ...skipped,
       ];
+      // With offsets to change, `changeOffsets` rejects a running streams group, with its own exit code.
+      if (!flags.live && streamsGroup !== null && changes.length === 0) {
+        rejectRunning(application, streamsGroup.members);
+      }
       await requireOnTopics(admin, "Delete", own);
       const code = await changeOffsets(context, admin, changes, flags);
       if (code !== 0 || own.length === 0) {
