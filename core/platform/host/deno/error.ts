@@ -87,5 +87,7 @@ function reason(error: Error): string {
     .replace(/ \(os error \d+\).*$/s, "")
     .replace(/^failed to lookup address information: /i, "")
     .replace(/\s+/g, " ");
-  return text === "" ? error.name : text[0].toLowerCase() + text.slice(1);
+  // A code such as EMFILE keeps its case.
+  return text.replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase()) ||
+    error.name;
 }
