@@ -222,9 +222,9 @@ const TRANSFERS: Record<string, (world: MirrorWorld) => Promise<string>> = {
     const mirror = world.start();
     await world.caughtUp();
     await mirror.stop();
-    const { stdout } = await world.mirror("check --items", 1);
+    const { stdout } = await world.mirror("check --items");
     await send(world.a, streamsHeartbeat("m", -1));
-    const { stderr } = await world.mirror("promote --yes", 1);
+    const { stderr } = await world.mirror("promote --yes");
     match(stderr, /streams.num.warmup.replicas/);
     return stdout;
   },

@@ -115,7 +115,6 @@ async function changeGroupSettings(
     return await changeSettings(admin, group, new Map(changes), "group");
   } catch (error) {
     if (!isRejected(error)) throw error;
-    rejection = error;
   }
   const required = changes.filter(([key]) => !isStreamsSetting(key));
   await changeSettings(admin, group, new Map(required), "group");
@@ -123,8 +122,10 @@ async function changeGroupSettings(
     await changeSettings(admin, group, new Map([change]), "group").catch(
       (error) => {
         if (!isRejected(error)) throw error;
+        // The comparison lists these as not transferable.
+        if (!INTERNAL_GROUP_SETTINGS.includes(change[0])) rejection ??= error;
       },
     );
   }
-  throw rejection;
+  if (rejection !== undefined) throw rejection;
 }

@@ -35,7 +35,10 @@ import { copiesAllAccess } from "../access.ts";
 import { isPromoted } from "../topic_state.ts";
 import { isRewound } from "../offsets/synced_offsets.ts";
 import { consumersOnSource } from "./consumers.ts";
-import { isStreamsSetting } from "../../../platform/config/group/group_config.ts";
+import {
+  INTERNAL_GROUP_SETTINGS,
+  isStreamsSetting,
+} from "../../../platform/config/group/group_config.ts";
 import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
 import type { Admin } from "../../../client/admin.ts";
 
@@ -272,7 +275,10 @@ export async function compareGroupSettings(
     const hint = isStreamsSetting(key)
       ? ": if the difference persists, check the group.streams.* limits of its brokers"
       : "";
-    return overdue(comparison, "different", what + hint);
+    // A cluster does not show whether it supports an internal setting.
+    return present === "" && INTERNAL_GROUP_SETTINGS.includes(key)
+      ? finding("not transferable", what + hint)
+      : overdue(comparison, "different", what + hint);
   };
   return [...await groupDifferences(comparison)].flatMap((
     [group, differences],
