@@ -49,6 +49,8 @@ async function checkWarnings(bootstrap: string): Promise<void> {
     await kq("topic delete old --dry-run"),
     /cannot restore old, because this cluster has no trash/,
   );
+  // Its only replica would keep a broker from being demoted.
+  await kq("topic delete old --yes");
 }
 
 async function checkAll(directory: string): Promise<void> {

@@ -26,6 +26,8 @@ export interface UndoCase extends CommandInput {
   readonly cleanup?: UndoCase["setup"];
   /** True if the flags may be invalid. The command must then change nothing. */
   readonly mayBeRejected?: boolean;
+  /** An error that rejects only a part. The command must then name what it has changed. */
+  readonly partialError?: RegExp;
   /** The facts of the cluster that may differ after an undo that has this warning. */
   readonly loss?: { readonly warning: RegExp; readonly facts: RegExp };
 }
@@ -109,6 +111,16 @@ const UNDO_CASES: Readonly<
   Record<string, (random: SimRandom) => UndoCase>
 > = {
   "apply": (random) => ({
+    // --prune deletes this topic, and Apache Kafka cannot restore it.
+    setup: [["topic create", { args: ["pay.old"] }], ["produce", {
+      args: ["pay.old"],
+      stdin: "a\n",
+    }]],
+    loss: { warning: /this cluster has no trash/, facts: /pay\.old/ },
+    cleanup: [["topic delete", {
+      args: ["pay.old"],
+      flags: ["--yes", "--purge", "--if-exists"],
+    }]],
     args: ["-"],
     flags: ["--yes", ...someFlags(random, ["--prune"], ["--throttle=5MB/s"])],
     stdin: JSON.stringify({
@@ -117,7 +129,7 @@ const UNDO_CASES: Readonly<
         name: "orders",
         replicationFactor: random.pick([2, 3]),
         config: { "retention.ms": random.pick(["40d", "41d"]) },
-      }],
+      }, { name: "pay.v1" }],
       acls: [{
         principal: "ann",
         operations: ["read", "delete"],
@@ -171,6 +183,10 @@ const UNDO_CASES: Readonly<
     return {
       setup: [["config set", { args: [...entity, random.pick(items)] }]],
       args: [...entity, ...someItems(random, items)],
+      // The end of a later throttle would delete an empty list of throttled replicas.
+      cleanup: [["config unset", {
+        args: [...entity, ...new Set(items.map(keyOf))],
+      }]],
     };
   },
   "config unset": (random) => {
@@ -216,6 +232,7 @@ const UNDO_CASES: Readonly<
         ),
       ],
       mayBeRejected: true,
+      partialError: /INVALID_PARTITIONS/,
       loss: {
         warning: /cannot restore the partition count/,
         facts: /"wide2?",("partition":)?[23]\b/,

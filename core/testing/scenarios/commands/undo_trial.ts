@@ -38,7 +38,12 @@ export function callsOfScript(
     args: ["-c", `${recorder}\n${script}`],
     stdin: "null",
   }).outputSync();
-  equal(code, 0, decodeUtf8(stderr));
+  // An undo that can restore nothing fails after its warnings.
+  equal(
+    code,
+    /cannot restore.*\nexit 1\n$/.test(script) ? 1 : 0,
+    decodeUtf8(stderr),
+  );
   return decodeUtf8(stdout).split("\x01").slice(0, -1).map((call) => {
     const words = call.split("\0");
     return { stdin: words.pop()!, words };
@@ -168,7 +173,7 @@ export class UndoTrial implements Disposable {
       change.flags ?? ""
     }: ${stderr}`;
     if (isChanged) doesNotMatch(stderr, /nothing was changed/, report);
-    if (!outage?.hasBegun) {
+    if (!outage?.hasBegun && !change.partialError?.test(stderr)) {
       ok(exitCode === 0 || (change.mayBeRejected && !isChanged), report);
     } else if (isChanged && exitCode !== 0) {
       match(
