@@ -34,7 +34,11 @@ const DIFFERING_IN_3: readonly string[] = [
 
 /** The settings whose value differs after a swap. docs/start/migrating.md summarizes them. */
 const DIFFERING: Readonly<Record<string, readonly string[]>> = {
-  [ZOOKEEPER_MODE]: DIFFERING_IN_3,
+  [ZOOKEEPER_MODE]: [
+    ...DIFFERING_IN_3,
+    // Its default follows the memory limit. The harness sets it for the other versions.
+    "broker log.cleaner.dedupe.buffer.size",
+  ],
   [KAFKA_3]: [
     ...DIFFERING_IN_3,
     // The harness sets these two. Kafka 3.9 does not know them, so it hides their values.
@@ -98,7 +102,7 @@ async function swapKraftNode(
   await cluster.stop();
   await cluster.startKq();
   compareDescriptions(version, before, await describe(cluster.bootstrap));
-  expectChangesLogged(cluster.nodes[0].logFile);
+  expectChangesLogged(version, cluster.nodes[0].logFile);
 }
 
 async function swapZookeeperBroker(directory: string): Promise<void> {
@@ -117,7 +121,7 @@ async function swapZookeeperBroker(directory: string): Promise<void> {
     broker.kind = "kq";
     await cluster.startAgain(broker);
     compareDescriptions(ZOOKEEPER_MODE, before, await describe(broker.address));
-    expectChangesLogged(broker.logFile);
+    expectChangesLogged(KAFKA_3, broker.logFile);
     // A restart of kq is no takeover, but a second swap after a rollback is.
     for (const kind of ["kq", "Apache", "kq"] as const) {
       await broker.stop();
@@ -131,10 +135,13 @@ async function swapZookeeperBroker(directory: string): Promise<void> {
   }
 }
 
-function expectChangesLogged(logFile: string): void {
+function expectChangesLogged(version: string, logFile: string): void {
+  const log = Deno.readTextFileSync(logFile);
+  // kq serves the same group protocols as Kafka 4.
+  equal(log.includes("protocols defaults to"), version === KAFKA_3, log);
   match(
-    Deno.readTextFileSync(logFile),
-    /Adoption: preallocate of topic orders has no effect.*protocols defaults to.*will delete nothing/s,
+    log,
+    /Adoption: preallocate of topic orders has no effect.*will delete nothing/s,
   );
 }
 
