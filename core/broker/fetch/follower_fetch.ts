@@ -230,7 +230,7 @@ class FollowerFetch {
     // A file send waits for cold records by itself, but delays acks=all for the other partitions.
     const expectsCold = followed.hasBacklog && isInSync;
     // A follower that waits for the device or for its throttle still reports its position.
-    const isHeld = followed.loadingBytes > 0 ||
+    const mustWait = followed.loadingBytes > 0 ||
       (throttle.waitMs(partition) > 0 &&
         !isInSync);
     try {
@@ -244,8 +244,8 @@ class FollowerFetch {
       }, {
         tiered: this.#context.broker.tiered,
         apiVersion: this.#context.apiVersion,
-        maxBytes: isHeld ? 0 : Math.min(followed.maxBytes, bytesLeft),
-        minOneBatch: isFirst && !isHeld,
+        maxBytes: mustWait ? 0 : Math.min(followed.maxBytes, bytesLeft),
+        minOneBatch: isFirst && !mustWait,
         isCommittedOnly: false,
         isFollower: true,
         expectsCold,
