@@ -1,5 +1,5 @@
 // The retention of a query's output topic. Records keep their timestamps, so a topic with a
-// shorter retention than its input loses replayed history at once.
+// shorter retention or compaction lag than its input loses replayed history at once.
 
 import { type QueryPlan, sourcesOf } from "../plan/query_plan.ts";
 import type { Source } from "../plan/source.ts";
@@ -24,13 +24,19 @@ export function inheritsRetention(sink: Source, plan: QueryPlan): boolean {
     declaredRetentionMs(sink, plan) === null;
 }
 
-/** The settings of a query's streams; `null` for those that cannot be read. A table that is only looked up adds no history. */
+/** A table that is derived from tables must keep replaced rows as long as they do, for the streams that join it. */
+export function inheritsCompactionLag(sink: Source, plan: QueryPlan): boolean {
+  return plan.source.what === "TABLE" && sink.window === null;
+}
+
+/** The settings of a query's streams or tables; `null` for those that cannot be read. A table that is only looked up adds no history. */
 export function inputConfigs(
   cluster: SqlCluster,
   plan: QueryPlan,
+  kind: Source["what"] = "STREAM",
 ): Promise<(TopicConfigs | null)[]> {
   return Promise.all(
-    sourcesOf(plan).filter(({ what }) => what === "STREAM").map(({ topic }) =>
+    sourcesOf(plan).filter(({ what }) => what === kind).map(({ topic }) =>
       cluster.configs(topic)
     ),
   );
@@ -49,6 +55,18 @@ export function raisedLimits(
       ? [[name, String(wanted === Infinity ? -1 : wanted)]]
       : [];
   }));
+}
+
+/** The setting that a topic needs, to have the compaction lag of each input. */
+export function raisedCompactionLag(
+  own: TopicConfigs,
+  inputs: readonly (TopicConfigs | null)[],
+): Record<string, string> {
+  const name = "min.compaction.lag.ms";
+  // Kept as text, because a number would round the highest value up to an invalid one.
+  const lags = [own, ...inputs].map((configs) => configs?.[name] ?? "0");
+  const longest = lags.reduce((a, b) => Number(b) > Number(a) ? b : a);
+  return longest === lags[0] ? {} : { [name]: longest };
 }
 
 function isCompacted(configs: TopicConfigs): boolean {

@@ -9,8 +9,10 @@ import { columnsRead } from "../text/walk.ts";
 import type { ListedTopic, SqlCluster } from "./cluster.ts";
 import {
   declaredRetentionMs,
+  inheritsCompactionLag,
   inheritsRetention,
   inputConfigs,
+  raisedCompactionLag,
   raisedLimits,
 } from "./retention.ts";
 import { mayRejectSetting } from "../../../client/admin/internal_topics.ts";
@@ -47,16 +49,21 @@ export async function provideTopic(
     replicationFactor: replicas ?? model?.replicationFactor,
     configs: configsOf(source, plan),
   };
-  if (plan === null || !inheritsRetention(source, plan)) {
+  const inheritsLag = plan !== null && inheritsCompactionLag(source, plan);
+  if (plan === null || !inheritsLag && !inheritsRetention(source, plan)) {
     return await cluster.make(plain);
   }
-  const inputs = await inputConfigs(cluster, plan);
-  if (inputs.includes(null)) inputs.push(...await inputConfigs(reader, plan));
-  const raised = raisedLimits(await cluster.previewConfigs(plain), inputs);
+  const kind = inheritsLag ? "TABLE" : "STREAM";
+  const inputs = await inputConfigs(cluster, plan, kind);
+  if (inputs.includes(null)) {
+    inputs.push(...await inputConfigs(reader, plan, kind));
+  }
+  const raise = inheritsLag ? raisedCompactionLag : raisedLimits;
+  const raised = raise(await cluster.previewConfigs(plain), inputs);
   try {
     await cluster.make({ ...plain, configs: { ...plain.configs, ...raised } });
   } catch (error) {
-    // A cluster's policy may limit the retention. The query then warns when it starts.
+    // A cluster's policy may limit these settings. The query warns of a shorter retention when it starts.
     if (!mayRejectSetting(error)) throw error;
     await cluster.make(plain);
   }

@@ -216,10 +216,10 @@ export class Applications implements Runner {
   }
 
   backlog(application: Application, commitMs: number): Promise<number | null> {
-    const { admin, host: { clock } } = this.#options;
+    const { admin, cluster, host: { clock } } = this.#options;
     return this.#backlogs.get(
       application.applicationId,
-      () => readBacklog(admin, clock, application, commitMs),
+      () => readBacklog(admin, cluster, clock, application, commitMs),
     );
   }
 

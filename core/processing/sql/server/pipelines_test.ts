@@ -303,6 +303,55 @@ test("a pull query reports a backlog and failed expressions, but not live lag", 
   );
 });
 
+for (
+  const [cause, guarantee, firstAgeMs] of [
+    ["a transaction marker", "exactly_once_v2", DAY_MS],
+    ["a timestamp in the future", "at_least_once", -600_000],
+  ] as const
+) {
+  test(`a pull query reports a backlog behind ${cause}, but not live lag`, async ({ run, pull, startMs }) => {
+    await run(`${order(startMs - firstAgeMs)}
+      SET 'processing.guarantee'='${guarantee}'; CREATE STREAM copied AS SELECT * FROM orders;
+      SET 'commit.interval.ms'='2000'; CREATE TABLE counts AS SELECT id, COUNT(*) FROM copied GROUP BY id;`);
+    await run(order(startMs - DAY_MS), 800);
+    const { rows, catchingUp } = await pull("counts");
+    deepEqual(rows, ["a,1"]);
+    match(catchingUp ?? "", /^COUNTS is still catching up/);
+    await run("SHOW QUERIES;");
+    await run("INSERT INTO orders VALUES ('a', 'a');", 800);
+    deepEqual(await pull("counts"), { rows: ["a,2"], warning: "" });
+  });
+}
+
+for (const lagMs of [String(40 * DAY_MS), "9223372036854775807"]) {
+  test(`derived tables keep replaced rows for their input's compaction lag of ${lagMs}`, async ({ run, pull, server, startMs }) => {
+    await server.topics.admin.incrementalAlterConfigs([{
+      resource: { type: ConfigResourceType.topic, name: "prices" },
+      changes: [{
+        name: "min.compaction.lag.ms",
+        operation: "set",
+        value: lagMs,
+      }],
+    }]);
+    await run(
+      "CREATE TABLE copied AS SELECT * FROM prices; CREATE TABLE again AS SELECT * FROM copied;",
+    );
+    // Each row starts a segment, and the log cleaner runs before the join.
+    for (const days of [30, 20, 10]) {
+      await run(
+        `INSERT INTO prices (ROWTIME, k, price) VALUES (${
+          startMs - days * DAY_MS
+        }, 'a', ${days});`,
+        500,
+      );
+    }
+    const orderMs = startMs - 25 * DAY_MS;
+    await run(order(orderMs), 16_000);
+    await run(join("j", "id", "again"));
+    deepEqual(await pull("j"), { rows: [`a,${orderMs},30`], warning: "" });
+  });
+}
+
 test("a query without a valid topology fails alone, and can be terminated", async ({ run, pull, restart, server }) => {
   await run(`CREATE TABLE bad AS SELECT item, COUNT(*) FROM orders
     WINDOW TUMBLING (SIZE 1 HOUR, GRACE PERIOD 999999999 DAYS) GROUP BY item;`);
