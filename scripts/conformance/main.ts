@@ -35,6 +35,7 @@ import { clientKinds } from "./suite/client_kinds.ts";
 import { javaTools } from "./suite/java_client.ts";
 import { startReplicated } from "./suite/replicated.ts";
 import { Suite } from "./suite/suite.ts";
+import { kcat } from "./suite/kcat_client.ts";
 import { checkTransactionLogs } from "./transactions/transaction_logs.ts";
 import {
   javaTransactionKinds,
@@ -292,9 +293,11 @@ async function main(): Promise<number> {
     par = parWithin(
       par,
       (client, feature) =>
-        kinds.some(({ name }) => name === client) ||
-        !transactionKinds.some(({ name }) => name === client) ||
-        feature.startsWith(TRANSACTIONS),
+        feature.startsWith(TRANSACTIONS)
+          // kcat reads transactions only beside the Java tools.
+          ? client !== kcat.name || transactionKinds.includes(javaTools)
+          : kinds.some(({ name }) => name === client) ||
+            !transactionKinds.some(({ name }) => name === client),
     );
     const { lines, failed } = values.broker === "kafka"
       ? { lines: parLines(par), failed: 0 }
