@@ -27,6 +27,9 @@ import { FakeProcess } from "../../fakes/fake_process.ts";
 import { run } from "../../../tools/cli/run.ts";
 import { commands } from "../../../../commands/mod.ts";
 
+/** Such an undo file fails after its warnings. */
+const RESTORES_NOTHING = /cannot restore.*\nexit 1\n$/;
+
 /** The calls of kq that a shell makes for a script or a line. */
 export function callsOfScript(
   script: string,
@@ -38,10 +41,9 @@ export function callsOfScript(
     args: ["-c", `${recorder}\n${script}`],
     stdin: "null",
   }).outputSync();
-  // An undo that can restore nothing fails after its warnings.
   equal(
     code,
-    /cannot restore.*\nexit 1\n$/.test(script) ? 1 : 0,
+    RESTORES_NOTHING.test(script) ? 1 : 0,
     decodeUtf8(stderr),
   );
   return decodeUtf8(stdout).split("\x01").slice(0, -1).map((call) => {
@@ -172,17 +174,19 @@ export class UndoTrial implements Disposable {
     const report = `kq ${command} ${change.args ?? ""} ${
       change.flags ?? ""
     }: ${stderr}`;
+    const script = decodeUtf8(readWhole(host.disk, path) ?? new Uint8Array());
     if (isChanged) doesNotMatch(stderr, /nothing was changed/, report);
     if (!outage?.hasBegun && !change.partialError?.test(stderr)) {
       ok(exitCode === 0 || (change.mayBeRejected && !isChanged), report);
     } else if (isChanged && exitCode !== 0) {
       match(
         stderr,
-        /^((may have )?changed: |the change may be partly)[^]*^to undo/m,
+        RESTORES_NOTHING.test(script)
+          ? /cannot restore[^]*^(may have )?changed: /m
+          : /^((may have )?changed: |the change may be partly)[^]*^to undo/m,
         report,
       );
     }
-    const script = decodeUtf8(readWhole(host.disk, path) ?? new Uint8Array());
     const isKept = (fact: string): boolean =>
       !change.loss?.warning.test(script) || !change.loss.facts.test(fact);
     const expected = { original, isKept, report: `${report}\n${script}` };
