@@ -7,6 +7,7 @@
 
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
 import { giveWay, HostError } from "../platform/host/host.ts";
+import type { QueuedCall } from "./writer/queued_call.ts";
 import type { BatchSummary } from "./segment/batch_summary.ts";
 import { LogMaintenance } from "./compaction/maintenance.ts";
 import type { Place } from "./segment/file_pool.ts";
@@ -255,11 +256,7 @@ export class LogStorage {
       // Read now: once the marker is written, it cannot be undone.
       directory.guard(() => this.segments.active.transactions.entries);
     }
-    const queued = this.#writer.write(bytes, batches, {
-      logEndOffset: this.#endOffset,
-      nowMs,
-      isDeferred,
-    });
+    const queued = this.#writeWithEpochs(bytes, batches, nowMs, isDeferred);
     if (queued !== null) {
       const position = this.segments.active.sizeBytes - bytes.length;
       this.unwritten.add(queued, this.#endOffset, position);
@@ -268,7 +265,6 @@ export class LogStorage {
     this.#endOffset = batches[batches.length - 1].lastOffset + 1;
     const { transactions } = this.segments.active;
     for (const batch of batches) {
-      this.epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
       const completed = applyToProducers(this.producers, batch);
       if (completed?.isAborted !== true) continue;
       transactions.append(completed);
@@ -280,6 +276,38 @@ export class LogStorage {
       this.config["segment.bytes"],
     );
     this.#nowOrLater(() => this.stateFiles.writeEpochs());
+  }
+
+  /**
+   * Writes new leader epochs before their batches. After a kill, recovery trusts the epoch
+   * checkpoint up to the saved high watermark, which a truncation does not lower at once.
+   */
+  #writeWithEpochs(
+    bytes: Uint8Array,
+    batches: readonly BatchSummary[],
+    nowMs: number,
+    isDeferred: boolean,
+  ): QueuedCall | null {
+    const { epochs } = this;
+    const { latestEpoch } = epochs;
+    const logEndOffset = this.#endOffset;
+    for (const batch of batches) {
+      epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
+    }
+    try {
+      if ((epochs.entries.at(-1)?.startOffset ?? -1) >= logEndOffset) {
+        this.unwritten.pin();
+        this.#nowOrLater(() => this.stateFiles.writeEpochs());
+      }
+      return this.#writer.write(bytes, batches, {
+        logEndOffset,
+        nowMs,
+        isDeferred,
+      });
+    } catch (error) {
+      if (epochs.latestEpoch !== latestEpoch) epochs.truncateEnd(logEndOffset);
+      throw error;
+    }
   }
 
   /** Rolls back appends that could not be written. */

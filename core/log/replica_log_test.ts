@@ -10,12 +10,12 @@ import {
   TOPIC_ID,
   valuesOf,
 } from "../testing/fixtures/log_fixture.ts";
-import { simHost } from "../testing/sim/host.ts";
+import { type SimHost, simHost } from "../testing/sim/host.ts";
 import type { PartitionLog } from "./partition_log.ts";
 
 /** Runs a test with an empty log. */
 async function withLog(
-  test: (log: PartitionLog) => void | Promise<void>,
+  test: (log: PartitionLog, sim: SimHost) => void | Promise<void>,
   overrides: { readonly [key: string]: string | number } = {},
 ): Promise<void> {
   const sim = simHost(1);
@@ -23,7 +23,7 @@ async function withLog(
     const config = testTopicConfig(overrides);
     const logs = await openTestLogs(sim.host, { topicConfig: config });
     const identity = { topic: "t", partition: 0, topicId: TOPIC_ID, config };
-    await test(logs.createLog(identity));
+    await test(logs.createLog(identity), sim);
     await logs.close({ brokerEpoch: 1 });
   });
 }
@@ -61,6 +61,22 @@ Deno.test("a follower's log keeps the leader's offsets and epochs", () =>
       errorName: "OFFSET_OUT_OF_RANGE",
     });
     deepStrictEqual(valuesOf(readAll(log)), ["a", "b", "c", "d"]);
+  }));
+
+Deno.test("a new epoch is written before its first batch, and forgotten if that batch fails", () =>
+  withLog((log, { disk }) => {
+    follow(log, [[0, 2, "a"]], 3);
+    let isEpochWritten = false;
+    disk.failNthCall(1, "noSpace", ({ path }) => {
+      isEpochWritten ||= path.includes("leader-epoch-checkpoint");
+      return isEpochWritten && path.endsWith(".log");
+    });
+    throws(() => follow(log, [[1, 3, "b"]], 3), {
+      errorName: "KAFKA_STORAGE_ERROR",
+    });
+    deepStrictEqual(epochsOf(log), [[2, 0]]);
+    follow(log, [[1, 2, "b"], [2, 4, "c"]], 4);
+    deepStrictEqual(epochsOf(log), [[2, 0], [4, 2]]);
   }));
 
 Deno.test("batches of a later epoch than the fetch request's are dropped (KAFKA-18723)", () =>
