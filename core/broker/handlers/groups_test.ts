@@ -540,7 +540,7 @@ Deno.test("commits take effect only once they are on disk, if so configured", as
   });
 });
 
-Deno.test("a disconnect ends a waiting JoinGroup or SyncGroup, and the member stays in the rebalance", () =>
+Deno.test("a disconnect ends a waiting JoinGroup or SyncGroup once memory is short, and the member stays in the rebalance", () =>
   withGroups(async ({ sim: { host: { clock } }, broker, client }) => {
     const { waiting } = broker.broker.monitoring.parts.memory();
     const abandon = async (send: (other: TestClient) => Promise<unknown>) => {
@@ -550,6 +550,10 @@ Deno.test("a disconnect ends a waiting JoinGroup or SyncGroup, and the member st
       ok(waiting.sizeBytes > 0);
       other.io.close();
       await sleep(clock, 4000);
+      ok(waiting.sizeBytes > 0, "The client may have closed only its own side");
+      waiting.count(broker.broker.budgets.waitingBytes);
+      await sleep(clock, 1500);
+      waiting.count(-broker.broker.budgets.waitingBytes);
       strictEqual(waiting.sizeBytes, 0);
     };
     const leader = await joinAlone(client, "g");

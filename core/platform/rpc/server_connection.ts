@@ -94,6 +94,8 @@ export class ServerConnection {
   #holdCount = 0;
   /** Only a read shows a disconnect, so a cancelable request that holds the connection allows one more. */
   #isWatching = false;
+  /** The client has closed its side without an error, so it may still read. */
+  #mayBeHalfClosed = false;
   #closeReason: string | null = null;
   #successor: ((io: Connection) => void) | null = null;
   #wakeReader: (() => void) | null = null;
@@ -223,6 +225,7 @@ export class ServerConnection {
         serve: () => this.#serveFrames(),
         onReceived: (sizeBytes) => this.#reader.onReceived(sizeBytes),
       });
+      this.#mayBeHalfClosed = this.isReading;
     } catch (error) {
       if (error instanceof FrameError) this.#closeReason ??= error.message;
       else if (!(error instanceof HostError)) throw error;
@@ -297,9 +300,12 @@ export class ServerConnection {
     const reader = this.#reader, responses = this.#responses;
     const receivingMs = reader.receivingMs(nowMs);
     const isHandling = responses.requests.length > 0 && !responses.isWriting;
+    // As in Kafka, a half-closed connection gets its JoinGroup response, unless other requests need the memory.
+    const keepsWaiting = this.#mayBeHalfClosed && this.#holdCount > 0 &&
+      this.#closeReason === null && !this.#server.memory.waiting.isFull;
     return {
       activity: !this.isReading
-        ? "draining"
+        ? (keepsWaiting ? "handling" : "draining")
         : receivingMs !== null
         ? "receiving"
         : isHandling

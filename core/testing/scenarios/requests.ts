@@ -86,9 +86,9 @@ class Crowd {
     }
     const client = await this.#connect();
     const groupId = await this.#groupOfFirstBroker(client, "g");
-    // Its first member never joins again, so the next rebalance outlasts the run.
+    // Its first member joins again only at the end, so the next rebalance outlasts the connections.
     const stuckId = await this.#groupOfFirstBroker(client, "stuck");
-    await this.#join(stuckId);
+    const { memberId } = await this.#join(stuckId);
     await roundTrip(client, 0);
     const times = <T>(counts: number[], run: () => Promise<T>) =>
       Promise.all(Array.from({ length: random.pick(counts) }, run));
@@ -107,13 +107,16 @@ class Crowd {
         () => this.#untilClosed((each) => this.#pileUpPolls(each)),
       ),
     ]);
-    const [generations] = await Promise.all([
+    const [members] = await Promise.all([
       times([3, 80], () => this.#join(groupId)),
       this.#keepUp(client),
     ]);
+    const generations = members.map(({ generationId }) => generationId);
     check(new Set(generations).size === 1, "The members did not join together");
     for (const { io } of this.#clients) io.close();
     await others;
+    await this.#join(stuckId, memberId);
+    this.#clients.at(-1)!.io.close();
     await checkMemoryIsReturned(this.#world);
   }
 
@@ -198,16 +201,18 @@ class Crowd {
     await client.send(joinGroupRequest, 2, { ...JOIN, groupId });
   }
 
-  /** @returns The member's generation. */
-  async #join(groupId: string): Promise<number> {
+  async #join(
+    groupId: string,
+    memberId: string = "",
+  ): Promise<{ readonly memberId: string; readonly generationId: number }> {
     const client = await this.#connect();
-    const { errorCode, generationId } = await client.call(
+    const { errorCode, ...member } = await client.call(
       [joinGroupRequest, joinGroupResponse],
       2,
-      { ...JOIN, groupId },
+      { ...JOIN, groupId, memberId },
     );
     check(errorCode === ErrorCode.NONE, `A member got error ${errorCode}`);
-    return generationId;
+    return member;
   }
 }
 
