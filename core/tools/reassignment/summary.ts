@@ -29,9 +29,9 @@ export function summaryOf(
     moves.filter(({ from, to }) => to.every((id) => from.includes(id))).length;
   if (ordered > 0) {
     parts.push(
-      `${ordered} partition${
-        ordered === 1 ? "" : "s"
-      } only change order or lose replicas`,
+      ordered === 1
+        ? "1 partition only changes order or loses replicas"
+        : `${ordered} partitions only change order or lose replicas`,
     );
   }
   if (bytesPerSecond !== null && copiedReplicas > 0) {
