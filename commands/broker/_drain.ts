@@ -75,7 +75,7 @@ export function planDrain(
       ),
     idle === undefined
       ? "start another broker first, or lower the replication factor with kq topic alter TOPIC --replication-factor N; " +
-        "internal topics grow again unless you first lower the brokers' *.replication.factor settings"
+        "internal topics regain their replicas unless you first lower the brokers' *.replication.factor settings"
       : `broker ${idle.id} is ${
         idle.isRemoved ? "removed" : "drained"
       }; to use it again, run kq broker add ${idle.id}`,

@@ -471,6 +471,8 @@ export class ServerConnection {
         this.#server.onFatal(error);
       }
     }
+    // The time for a last response counts from now.
+    if (this.#mayBeHalfClosed) this.#servedMs = this.#server.nowMs();
     this.#responses.complete(request, reply);
     this.#responses.flushInBatch(this.#server.nowMs());
     if (!letsNextStart) this.#releaseHold();

@@ -432,20 +432,22 @@ Deno.test("RpcServer accepts one empty frame if the handler allows it", async ()
   await server.close(1000);
 });
 
-Deno.test("RpcServer still responds to a client that has closed its own side", async () => {
-  const { server, port } = await start((_bytes, _connection, request) => {
-    let code = 1;
-    request.onCancel(() => code = 0);
-    return new PendingReply(
-      sleep(host.clock, 50).then(() => respond(code)),
-      true,
-    );
+for (const [delayMs, letsNextStart] of [[50, true], [3500, false]] as const) {
+  Deno.test(`RpcServer responds after ${delayMs} ms to a client that has closed its own side`, async () => {
+    const { server, port } = await start((_bytes, _connection, request) => {
+      let code = 1;
+      request.onCancel(() => code = 0);
+      return new PendingReply(
+        sleep(host.clock, delayMs).then(() => respond(code)),
+        letsNextStart,
+      );
+    });
+    using socket = await Deno.connect({ hostname: "127.0.0.1", port });
+    await socket.write(frame(1));
+    await socket.closeWrite();
+    const response = new Uint8Array(1);
+    await socket.read(response);
+    strictEqual(response[0], 1);
+    await server.close(1000);
   });
-  using socket = await Deno.connect({ hostname: "127.0.0.1", port });
-  await socket.write(frame(1));
-  await socket.closeWrite();
-  const response = new Uint8Array(1);
-  await socket.read(response);
-  strictEqual(response[0], 1);
-  await server.close(1000);
-});
+}

@@ -1,8 +1,8 @@
 // Ends the wait of a JoinGroup or SyncGroup request whose connection has closed.
 //
 // The group does not learn of it: as in Kafka, the member stays in the rebalance, and leaves
-// when its session expires. A lack of memory does not end these waits, because a rebalance
-// completes only when all members wait together.
+// when its session expires. A lack of memory ends only the waits of clients that have closed
+// their side, because a rebalance completes only when all members wait together.
 
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import type { HandlerContext } from "../../api/context.ts";
