@@ -26,6 +26,8 @@ export interface ConsumerStage {
   /** The machine that some broker considers the group coordinator, or a leader. */
   readonly coordinator: () => string | null;
   readonly leader: (topicId: string, partition: number) => string | null;
+  /** Whether a machine still acts as a partition's leader, although another one has been elected. */
+  readonly isStaleLeader: (machine: string, partition: number) => boolean;
   readonly isOver: () => boolean;
 }
 
@@ -60,9 +62,11 @@ export class SimShareConsumer {
       const [topic] = joined?.assignment?.topicPartitions ?? [];
       if (topic !== undefined) {
         const partition = random.pick(topic.partitions);
-        await this.#connected(leader(topic.topicId, partition), (client) => {
+        const machine = leader(topic.topicId, partition);
+        await this.#connected(machine, (client) => {
           const memberId = `${this.#memberId}.${this.#sessionCount++}`;
           return this.#consume(
+            machine!,
             new TestShareMember(
               client,
               GROUP,
@@ -78,11 +82,12 @@ export class SimShareConsumer {
   }
 
   /** One share session. */
-  async #consume(member: TestShareMember): Promise<void> {
+  async #consume(machine: string, member: TestShareMember): Promise<void> {
     const { host, random, ledger, nowMs, isOver } = this.#stage;
     let held: Delivery[] = [];
     while (!isOver() && !random.chance(0.04)) {
       const sentMs = nowMs();
+      const isStale = this.#stage.isStaleLeader(machine, member.partition);
       const sent = held.filter(() => !random.chance(0.03)).map((each) => ({
         ...each,
         sentMs,
@@ -120,7 +125,10 @@ export class SimShareConsumer {
           ...each,
           id: `${member.topicId}:${member.partition}:${each.offset}`,
         }));
-        for (const each of held) ledger.delivered(each, sentMs, nowMs());
+        // A delivery is not stored, so nothing fences a stale leader until it stores an acknowledgement.
+        if (!isStale) {
+          for (const each of held) ledger.delivered(each, sentMs, nowMs());
+        }
       } finally {
         for (const each of sent) {
           ledger.acknowledged(each, outcomeOf(errorCode), nowMs());

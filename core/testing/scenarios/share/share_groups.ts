@@ -2,7 +2,7 @@
 // records, deleted records, a recreated topic and a dead-letter topic that may be missing.
 //
 //   at every delivery   no record comes again after its acknowledgement was confirmed, nor
-//                       before its backoff ends; a stored delivery count never decreases
+//   by the real leader  before its backoff ends; a stored delivery count never decreases
 //   once healed         every record is accepted, dead-lettered or deleted from the log
 //
 // With every fourth seed, the clients are a tenant (../cluster/tenancy.ts).
@@ -296,8 +296,22 @@ class ShareStory {
         machine(image()?.topics.get(OFFSETS_TOPIC)?.partitions[0].leader),
       leader: (topicId, partition) =>
         machine(image()?.topicsById.get(topicId)?.partitions[partition].leader),
+      isStaleLeader: (name, partition) => this.#isStaleLeader(name, partition),
       isOver: () => this.#isOver,
     };
+  }
+
+  #isStaleLeader(machine: string, index: number): boolean {
+    const own = this.#brokers.find(({ name }) => name === machine)!.running
+      ?.broker.partitions.find(TOPIC, index);
+    if (!own?.isLeader) return false;
+    const { leaderId, leaderEpoch } = own.leadership;
+    return this.#running.some(({ partitions }) => {
+      const other = partitions.find(TOPIC, index);
+      return other?.topicId === own.topicId &&
+        other.leadership.leaderEpoch > leaderEpoch &&
+        other.leadership.leaderId !== leaderId;
+    });
   }
 
   /** Whether the stored start offsets have reached the ends of the logs. */
