@@ -96,13 +96,7 @@ const FAULTS = {
   "corrupting disk": { weight: 1, run: corruptRecords },
   "wrong clock": { weight: 2, run: shiftClock },
   "new address": { weight: 1, run: changeAddress },
-  "network cut": {
-    weight: 1,
-    run: (stage) => {
-      cut(stage.nodes, stage.nodes.random.pick(CUTS));
-      return writeInTime(stage);
-    },
-  },
+  "network cut": { weight: 1, run: cutNetwork },
   "power cut of all nodes": { weight: 1, run: cutAllPower },
 } satisfies Record<string, Fault>;
 export type FaultName = keyof typeof FAULTS;
@@ -194,9 +188,12 @@ async function fill({ nodes, workload }: Stage): Promise<void> {
   }
 }
 
-async function writeInTime({ nodes, workload }: Stage): Promise<void> {
+async function writeInTime(
+  { nodes, workload }: Stage,
+  written: Promise<void> = workload.write(),
+): Promise<void> {
   const startMs = nodes.nowMs;
-  await workload.write();
+  await written;
   const tookMs = Math.round(nodes.nowMs - startMs);
   check(tookMs < RESUME_MS, `Writes resumed only after ${tookMs} ms`);
 }
@@ -276,6 +273,20 @@ async function restoreOverFiles(stage: Stage): Promise<void> {
   await world.stop(id);
   world.restore(id, new Map([...world.snapshot(id), ...old]));
   nodes.start(id);
+}
+
+/** If only one link between brokers is cut, the manual lets transactions wait for its repair. */
+async function cutNetwork(stage: Stage): Promise<void> {
+  const { nodes, workload } = stage;
+  const kind = nodes.random.pick(CUTS);
+  const { peers } = cut(nodes, kind);
+  if (peers.length > 1 || kind === "blocked controller port") {
+    return writeInTime(stage);
+  }
+  const written = workload.write();
+  await Promise.race([written, nodes.wait(RESUME_MS)]);
+  nodes.client.net.heal();
+  await writeInTime(stage, written);
 }
 
 async function fillDisk(stage: Stage): Promise<void> {
