@@ -245,8 +245,8 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
   // Progress and health
   "rejoin-by-fetching": {
     file: "replication/replicas/partition.ts",
-    expression: "isLive(id) && isFollowing(this, id)",
-    without: "isLive(id)",
+    expression: "this.#joinRules.isLive(id) && isFollowing(this, id)",
+    without: "this.#joinRules.isLive(id)",
     caughtBy: simulation(1, {
       faults: ["blocked port"],
       hasFastFailover: false,
@@ -413,9 +413,9 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
 export function withSwitch(text: string, name: string): string {
   const { file, expression, without } = SAFEGUARDS[name];
   const parts = text.split(expression);
-  if (parts.length !== 2) {
+  if (parts.length !== 2 || /\w\.?$/.test(parts[0].slice(-2))) {
     throw new Error(
-      `core/${file} must have "${expression}" once; update ${name} in scripts/safeguards/table.ts`,
+      `core/${file} must have "${expression}" once, as a whole expression; update ${name} in scripts/safeguards/table.ts`,
     );
   }
   return parts.join(
