@@ -11,12 +11,12 @@ import {
 } from "../../testing/fixtures/replicated_topic.ts";
 import { clusterHealth } from "../../tools/health/cluster_health.ts";
 
-/** Writes during a change, without waiting for responses, and expects to find all that was acknowledged. */
-async function expectNoLoss(
+/** Writes during a change, without waiting for responses. @returns The acknowledged values that the leader lacks. */
+async function lostDuring(
   topic: ReplicatedTopic,
   acks: number,
   change: () => Promise<void>,
-): Promise<void> {
+): Promise<string[]> {
   const { world } = topic;
   // Followers are always a few records behind.
   for (const from of world.ids) {
@@ -42,7 +42,15 @@ async function expectNoLoss(
   await topic.wait(1000);
   ok(acknowledged.length > 10);
   const held = new Set(topic.values(topic.state.leader));
-  deepEqual(acknowledged.filter((value) => !held.has(value)), []);
+  return acknowledged.filter((value) => !held.has(value));
+}
+
+async function expectNoLoss(
+  topic: ReplicatedTopic,
+  acks: number,
+  change: () => Promise<void>,
+): Promise<void> {
+  deepEqual(await lostDuring(topic, acks, change), []);
   deepEqual(topic.strayFiles, []);
   deepEqual((await clusterHealth(topic.admin)).dataProblems, []);
 }
@@ -91,28 +99,48 @@ for (const [name, change] of Object.entries(CHANGES)) {
     ));
 }
 
-for (const acks of [1, -1]) {
+/** Stops all nodes, up to `gapMs` apart, and starts the last one last. */
+async function restartAll(
+  topic: ReplicatedTopic,
+  seed: number,
+  gapMs: number,
+): Promise<void> {
+  const { world } = topic;
+  const order = world.ids.map((id) => (id + seed) % 3 + 1);
+  await Promise.all(order.map(async (id, place) => {
+    await topic.wait(place * world.host.random() * gapMs);
+    await world.stop(id);
+  }));
+  await world.start(order.slice(0, 2));
+  await topic.wait(500);
+  await world.start(order.slice(2));
+  await topic.untilLedBy(1);
+}
+
+for (const [acks, gapMs] of [[1, 0], [-1, 400]]) {
   for (let seed = 6; seed < 6 + caseCount(acks === 1 ? 1 : 4, 60); seed++) {
     Deno.test(`a restart of all nodes leaves no -stray folder (acks=${acks}, seed ${seed})`, () =>
       withReplicatedTopic(
         { seed },
         (topic) =>
-          expectNoLoss(topic, acks, async () => {
-            const { world } = topic;
-            const order = world.ids.map((id) => (id + seed) % 3 + 1);
-            await Promise.all(order.map(async (id, place) => {
-              await topic.wait(
-                place * world.host.random() * (acks === 1 ? 100 : 400),
-              );
-              await world.stop(id);
-            }));
-            await world.start(order.slice(0, 2));
-            await topic.wait(500);
-            await world.start(order.slice(2));
-            await topic.untilLedBy(1);
-          }),
+          expectNoLoss(topic, acks, () => restartAll(topic, seed, gapMs)),
       ));
   }
+}
+
+// The last node accepts acks=1 after the others have left the ISR, and another node may lead after the start.
+for (let seed = 11; seed < 11 + caseCount(2, 60); seed++) {
+  Deno.test(`if nodes stop one at a time, truncated records with acks=1 are kept and reported (seed ${seed})`, () =>
+    withReplicatedTopic({ seed }, async (topic) => {
+      const lost = await lostDuring(
+        topic,
+        1,
+        () => restartAll(topic, seed, 100),
+      );
+      const { dataProblems } = await clusterHealth(topic.admin);
+      equal(topic.strayFiles.length > 0, lost.length > 0);
+      equal(dataProblems.length > 0, lost.length > 0);
+    }));
 }
 
 Deno.test("a leader whose followers cannot catch up stops after a bound, and keeps their missing records", () =>
