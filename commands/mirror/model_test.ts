@@ -100,6 +100,8 @@ class Model {
   readonly #mirrors = new Map<string, ReturnType<MirrorWorld["start"]>>();
   /** Topics that really differ, because a user recreated them or wrote to the wrong cluster. */
   readonly #conflicts = new Set<string>();
+  /** Conflicts from before a failback, which a check with translated offsets no longer compares. */
+  readonly #earlierConflicts = new Set<string>();
   #valueCount = 0;
   equalCount = 0;
 
@@ -240,6 +242,10 @@ class Model {
       /failed back|copied so far|no mirror topic is promoted/.test(stderr),
       stderr,
     );
+    if (!stderr.includes("failed back")) return;
+    for (const topic of this.#conflicts) {
+      if (topic.match(selection)) this.#earlierConflicts.add(topic);
+    }
   }
 
   /** Every topic that a running mirror selects catches up, unless status shows why not. */
@@ -275,12 +281,14 @@ class Model {
       );
       if (records !== "equal") continue;
       this.equalCount++;
+      const keepsOffsets = status.get(topic)!.offsets === "kept";
+      if (!keepsOffsets && this.#earlierConflicts.has(topic)) continue;
       const [source, target] = [
         await read(world.a, topic),
         await read(world.b, topic),
       ];
       const view = (row: Row): Row =>
-        status.get(topic)!.offsets === "kept" ? row : { ...row, offset: 0 };
+        keepsOffsets ? row : { ...row, offset: 0 };
       deepEqual({ [topic]: target.map(view) }, { [topic]: source.map(view) });
       if (statusOf("group", topic) !== "equal") continue;
       deepEqual(
