@@ -80,7 +80,7 @@ async function putShared(share: string, date: Date): Promise<void> {
   putPacked(
     "doc/kq/changelog",
     `kq (${VERSION}) unstable; urgency=medium\n\n` +
-      "  * What differs from earlier versions is in CHANGELOG.md and operate/upgrading.md.\n\n" +
+      "  * The changes are listed in CHANGELOG.md and operate/upgrading.md.\n\n" +
       ` -- ${MAINTAINER}  ${date.toUTCString().replace("GMT", "+0000")}\n`,
   );
   put(`${share}/bash-completion/completions/kq`, SCRIPTS.bash);
