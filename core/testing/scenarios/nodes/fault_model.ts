@@ -141,6 +141,7 @@ export async function runFaultModel(
     await nodes.heal();
     const workload = new Workload(nodes);
     await workload.createTopics(faults.includes("power cut of all nodes"));
+    const idsWithGaps = new Set<number>();
     for (const name of faults) {
       const stage = { nodes, workload, id: random.pick(world.ids) };
       await fill(stage);
@@ -150,7 +151,14 @@ export async function runFaultModel(
       await workload.write();
       await workload.endTransaction();
       await workload.checkReplicas();
-      await checkReports(stage, FAULTS[name]);
+      // Without a recovery point, an earlier gap looks like the result of a power cut.
+      const mayTruncate = name === "lost directory files" &&
+        idsWithGaps.has(stage.id);
+      await checkReports(
+        stage,
+        mayTruncate ? { ...FAULTS[name], destroys: "reported" } : FAULTS[name],
+      );
+      if (name.endsWith("partition files")) idsWithGaps.add(stage.id);
     }
     for (const id of world.ids) world.machine(id).crash("kill");
   });
