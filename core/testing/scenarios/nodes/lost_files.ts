@@ -2,7 +2,7 @@
 
 import { MANIFEST } from "../../../log/manifest/manifest_file.ts";
 import { parsePartitionName } from "../../../log/partition_files.ts";
-import type { Disk } from "../../../platform/host/host.ts";
+import type { SimDisk } from "../../sim/disk.ts";
 import type { SimRandom } from "../../sim/random.ts";
 import type { CombinedNodes } from "./combined_nodes.ts";
 import { UNREPLICATED } from "./workload.ts";
@@ -55,7 +55,11 @@ export function losePartitionFiles(
     else if (what === "bytes") {
       // A torn batch of an only replica stays an error for its consumers.
       const share = name.startsWith(UNREPLICATED) ? 0 : random.next();
-      shorten(disk, `${folder}/${random.pick(logsOf(names))}`, share);
+      shorten(
+        world.machine(id).disk,
+        `${folder}/${random.pick(logsOf(names))}`,
+        share,
+      );
     } else {
       for (const each of SELECTIONS[what](names, random)) {
         disk.remove(`${folder}/${each}`);
@@ -106,8 +110,8 @@ export function loseDirectoryFiles(
   tree.syncAll();
 }
 
-function shorten(disk: Disk, path: string, keptShare: number): void {
-  const file = disk.open(path, "write");
-  file.truncate(Math.floor(file.size() * keptShare));
-  file.close();
+/** The change is durable, so that a later power cut does not undo a part of it. */
+function shorten(disk: SimDisk, path: string, keptShare: number): void {
+  const bytes = disk.readFile(path);
+  disk.writeFile(path, bytes.slice(0, Math.floor(bytes.length * keptShare)));
 }
