@@ -128,9 +128,10 @@ Deno.test("After a metadata recovery, an uncommitted record outside the ISR is n
     const client = await world.broker(1).connect();
     const log = world.broker(1).broker.logDirs.log("unused", 0)!;
     const append = log.append.bind(log);
-    log.append = (...args) => {
+    log.append = (bytes, options) => {
       queueMicrotask(() => world.kill(1));
-      return append(...args);
+      // The record must be in the file before the kill.
+      return append(bytes, { ...options, mayDefer: false });
     };
     produceOne(client, "unused", batchOf(["a"])).catch(() => {});
     await until(world.zk.host, () => stateOf(world, "unused").leader === 2);
