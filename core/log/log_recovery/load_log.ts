@@ -530,8 +530,20 @@ class LogLoader {
 
   #dropFrom(index: number): void {
     this.#isTruncated = true;
-    for (const segment of this.#segments.removeFrom(index)) {
-      this.#options.report(
+    const { isManifestLost, report } = this.#options;
+    const later = this.#segments.removeFrom(index);
+    // Without the manifest and a recovery point, old corruption looks like a torn tail.
+    const mayBeFlushed = isManifestLost && this.#recoveryPoint === 0;
+    if (mayBeFlushed && later.some(({ sizeBytes }) => sizeBytes > 0)) {
+      const folder = moveToStray(this.#environment.host, this.#options, later);
+      return report(
+        `${nameOf(this.#options)} had segments from offset ${
+          later[0].baseOffset
+        } on that do not follow its earlier records. They were moved to "${folder}"; read them with kq log dump`,
+      );
+    }
+    for (const segment of later) {
+      report(
         `Dropped "${segment.log.path}": it does not follow what is before it`,
       );
       segment.remove();

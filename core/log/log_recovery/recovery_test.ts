@@ -159,7 +159,9 @@ Deno.test("a second power failure does not bring back batches that recovery drop
   });
   sim.crash("power", "lost");
   sim.restart();
-  deepEqual(logPaths(sim), [FIRST_LOG]);
+  deepEqual(logPaths(sim).filter((path) => !path.includes("-stray/")), [
+    FIRST_LOG,
+  ]);
   strictEqual(sim.disk.readFile(FIRST_LOG).length, batchBytes);
 });
 
@@ -235,6 +237,25 @@ Deno.test("segments after a truncated one, or after a hole, are dropped", () =>
     strictEqual(await dirs.close(), true);
     deepEqual(verifyPartition(sim.host.disk, FOLDER), []);
   }));
+
+Deno.test("without a recovery point, segments after a truncated one are set aside", () => {
+  let later: Uint8Array[] = [];
+  return recovered("kill", (sim) => {
+    for (const path of sim.disk.paths()) {
+      if (/manifest|recovery-point/.test(path)) sim.host.disk.remove(path);
+    }
+    const [first, ...rest] = logPaths(sim);
+    later = rest.map((path) => sim.disk.readFile(path));
+    sim.disk.writeFile(first, sim.disk.readFile(first).slice(0, -10));
+  }, async ({ log, dirs, reports }, sim) => {
+    strictEqual(log.segments.count, 1);
+    match(reports.join(), /moved to ".*-stray"/);
+    strictEqual(await dirs.close(), true);
+    const kept = sim.disk.paths().filter((path) => path.includes("-stray/"));
+    deepEqual(kept.map((path) => sim.disk.readFile(path)), later);
+    deepEqual(verifyPartition(sim.host.disk, FOLDER), []);
+  });
+});
 
 Deno.test("auxiliary files are rebuilt if they are missing or malformed", async () => {
   const garbage = new TextEncoder().encode("garbage");
