@@ -7,13 +7,12 @@
 
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
 import { giveWay, HostError } from "../platform/host/host.ts";
-import type { QueuedCall } from "./writer/queued_call.ts";
 import type { BatchSummary } from "./segment/batch_summary.ts";
 import { LogMaintenance } from "./compaction/maintenance.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { LeaderEpochs } from "./leader_epochs.ts";
-import { isTransient } from "./directories/log_directory_state.ts";
 import { finalSync } from "../platform/host/final_sync.ts";
+import { LogAppender } from "./log_appender.ts";
 import { LogFlusher } from "./log_flusher.ts";
 import type { LogEnvironment, LogIdentity, LogParts } from "./log_parts.ts";
 import { PartitionStateFiles } from "./partition_state_files.ts";
@@ -24,10 +23,7 @@ import {
   type SavedProducers,
 } from "./producers/producer_state.ts";
 import type { RecentStates } from "./producers/recent_states.ts";
-import {
-  applyToProducers,
-  replayProducers,
-} from "./producers/replay_producers.ts";
+import { replayProducers } from "./producers/replay_producers.ts";
 import { CLEANED_SUFFIX, Segment, SWAP_SUFFIX } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 import { SegmentRemovals } from "./segment/segment_removals.ts";
@@ -54,6 +50,7 @@ export class LogStorage {
   readonly #recentStates: RecentStates;
   readonly #flusher: LogFlusher;
   readonly #writer: SegmentWriter;
+  readonly #appender: LogAppender;
   readonly #removals: SegmentRemovals;
   #endOffset: number;
   /** See `requestFlush`. */
@@ -156,6 +153,16 @@ export class LogStorage {
         this.flush().catch(() => {});
       },
     });
+    this.#appender = new LogAppender({
+      directory,
+      segments: this.segments,
+      epochs: this.epochs,
+      producers: this.producers,
+      recentStates: this.#recentStates,
+      writer: this.#writer,
+      stateFiles: this.stateFiles,
+      unwritten: this.unwritten,
+    });
   }
 
   get config(): TopicConfig {
@@ -247,67 +254,13 @@ export class LogStorage {
     nowMs: number,
     isDeferred: boolean,
   ): void {
-    const { directory } = this.#environment;
-    assert(
-      batches[batches.length - 1].lastOffset >= this.#endOffset,
-      "An append advances the log end offset",
-    );
-    if (batches.some((batch) => batch.marker !== null)) {
-      // Read now: once the marker is written, it cannot be undone.
-      directory.guard(() => this.segments.active.transactions.entries);
-    }
-    const queued = this.#writeWithEpochs(bytes, batches, nowMs, isDeferred);
-    if (queued !== null) {
-      const position = this.segments.active.sizeBytes - bytes.length;
-      this.unwritten.add(queued, this.#endOffset, position);
-    }
-    this.#wasWritten = true;
-    this.#endOffset = batches[batches.length - 1].lastOffset + 1;
-    const { transactions } = this.segments.active;
-    for (const batch of batches) {
-      const completed = applyToProducers(this.producers, batch);
-      if (completed?.isAborted !== true) continue;
-      transactions.append(completed);
-      this.#nowOrLater(() => transactions.flush());
-    }
-    this.#recentStates.appended(
-      this.#endOffset,
-      bytes.length,
-      this.config["segment.bytes"],
-    );
-    this.#nowOrLater(() => this.stateFiles.writeEpochs());
-  }
-
-  /**
-   * Writes new leader epochs before their batches. After a kill, recovery trusts the epoch
-   * checkpoint up to the saved high watermark, which a truncation does not lower at once.
-   */
-  #writeWithEpochs(
-    bytes: Uint8Array,
-    batches: readonly BatchSummary[],
-    nowMs: number,
-    isDeferred: boolean,
-  ): QueuedCall | null {
-    const { epochs } = this;
-    const { latestEpoch } = epochs;
     const logEndOffset = this.#endOffset;
-    for (const batch of batches) {
-      epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
-    }
-    try {
-      if ((epochs.entries.at(-1)?.startOffset ?? -1) >= logEndOffset) {
-        this.unwritten.pin();
-        this.#nowOrLater(() => this.stateFiles.writeEpochs());
-      }
-      return this.#writer.write(bytes, batches, {
-        logEndOffset,
-        nowMs,
-        isDeferred,
-      });
-    } catch (error) {
-      if (epochs.latestEpoch !== latestEpoch) epochs.truncateEnd(logEndOffset);
-      throw error;
-    }
+    const { lastOffset } = batches[batches.length - 1];
+    assert(lastOffset >= logEndOffset, "An append advances the log end offset");
+    this.#appender.write(bytes, batches, { logEndOffset, nowMs, isDeferred });
+    this.#wasWritten = true;
+    this.#endOffset = lastOffset + 1;
+    this.#appender.updateState(batches, bytes.length);
   }
 
   /** Rolls back appends that could not be written. */
@@ -319,7 +272,7 @@ export class LogStorage {
     this.#endOffset = offset;
     this.#flusher.truncated(offset);
     this.epochs.truncateEnd(offset);
-    this.#nowOrLater(() => this.stateFiles.writeEpochs());
+    this.#tryWriteEpochs();
     this.#truncateProducers();
   }
 
@@ -406,7 +359,7 @@ export class LogStorage {
       for (const segment of later) segment.remove();
       this.#endOffset = this.segments.active.truncate(offset);
       this.epochs.truncateEnd(this.#endOffset);
-      this.#nowOrLater(() => this.stateFiles.writeEpochs());
+      this.#tryWriteEpochs();
       this.#flusher.truncated(this.#endOffset);
       this.#flusher.requireFlush();
       this.#recoveryPointMax = Infinity;
@@ -435,7 +388,7 @@ export class LogStorage {
       if (offset < this.#endOffset) this.#flusher.requireFlush();
       this.#endOffset = offset;
       this.epochs.clear();
-      this.#nowOrLater(() => this.stateFiles.writeEpochs());
+      this.#tryWriteEpochs();
       this.#recentStates.truncate(-1);
       if (producers === undefined) {
         this.#snapshots.removeAbove(-1);
@@ -712,15 +665,8 @@ export class LogStorage {
     }
   }
 
-  /** Writes what the next append or flush would write as well, so a full disk is not an error. */
-  #nowOrLater(write: () => void): void {
-    try {
-      write();
-    } catch (error) {
-      if (!isTransient(error)) {
-        throw this.#environment.directory.toStorageError(error);
-      }
-    }
+  #tryWriteEpochs(): void {
+    this.#environment.directory.tryWrite(() => this.stateFiles.writeEpochs());
   }
 }
 

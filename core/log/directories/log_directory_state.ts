@@ -84,6 +84,19 @@ export class LogDirectoryState {
   }
 
   /**
+   * Runs a write that the next append or flush repeats, so a transient failure is not an error.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR for any other disk failure.
+   */
+  tryWrite(write: () => void): void {
+    try {
+      write();
+    } catch (error) {
+      if (!isTransient(error)) throw this.toStorageError(error);
+    }
+  }
+
+  /**
    * Returns the error to throw for a disk error, and goes offline unless it is transient;
    * other errors are returned unchanged.
    */

@@ -26,6 +26,14 @@ interface WriterOptions {
   readonly afterRoll: () => void;
 }
 
+/** Where, when and how batches are appended. */
+export interface SegmentAppend {
+  readonly logEndOffset: number;
+  readonly nowMs: number;
+  /** As for `PooledFile.append`. */
+  readonly isDeferred: boolean;
+}
+
 /** Appends to one log. */
 export class SegmentWriter {
   /** The topic's configuration; may be replaced at any time. */
@@ -55,11 +63,7 @@ export class SegmentWriter {
   write(
     bytes: Uint8Array,
     batches: readonly BatchSummary[],
-    at: {
-      readonly logEndOffset: number;
-      readonly nowMs: number;
-      readonly isDeferred: boolean;
-    },
+    at: SegmentAppend,
   ): QueuedCall | null {
     const { directory } = this.#environment;
     const config = this.config;
