@@ -100,8 +100,8 @@ class Model {
   readonly #mirrors = new Map<string, ReturnType<MirrorWorld["start"]>>();
   /** Topics that really differ, because a user recreated them or wrote to the wrong cluster. */
   readonly #conflicts = new Set<string>();
-  /** Conflicts from before a failback, which a check with translated offsets no longer compares. */
-  readonly #earlierConflicts = new Set<string>();
+  /** `#valueCount` at a conflicting topic's last failback, where a check with translated offsets begins. */
+  readonly #failbackValues = new Map<string, number>();
   #valueCount = 0;
   equalCount = 0;
 
@@ -244,7 +244,9 @@ class Model {
     );
     if (!stderr.includes("failed back")) return;
     for (const topic of this.#conflicts) {
-      if (topic.match(selection)) this.#earlierConflicts.add(topic);
+      if (topic.match(selection)) {
+        this.#failbackValues.set(topic, this.#valueCount);
+      }
     }
   }
 
@@ -282,11 +284,11 @@ class Model {
       if (records !== "equal") continue;
       this.equalCount++;
       const keepsOffsets = status.get(topic)!.offsets === "kept";
-      if (!keepsOffsets && this.#earlierConflicts.has(topic)) continue;
-      const [source, target] = [
-        await read(world.a, topic),
-        await read(world.b, topic),
-      ];
+      const first = keepsOffsets ? 0 : this.#failbackValues.get(topic) ?? 0;
+      const isCompared = (row: Row): boolean =>
+        Number(row.value.slice(1)) >= first;
+      const source = (await read(world.a, topic)).filter(isCompared);
+      const target = (await read(world.b, topic)).filter(isCompared);
       const view = (row: Row): Row =>
         keepsOffsets ? row : { ...row, offset: 0 };
       deepEqual({ [topic]: target.map(view) }, { [topic]: source.map(view) });

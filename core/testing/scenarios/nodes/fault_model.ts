@@ -291,10 +291,14 @@ async function cutNetwork(stage: Stage): Promise<void> {
   if (peers.length > 1 || kind === "blocked controller port") {
     return writeInTime(stage);
   }
-  const written = workload.write();
-  await Promise.race([written, nodes.wait(RESUME_MS)]);
+  const plain = workload.writePlain();
+  const transactional = workload.writeTransactional();
+  await Promise.all([
+    writeInTime(stage, plain),
+    Promise.race([transactional, nodes.wait(RESUME_MS)]),
+  ]);
   nodes.client.net.heal();
-  await writeInTime(stage, written);
+  await writeInTime(stage, transactional);
 }
 
 async function fillDisk(stage: Stage): Promise<void> {

@@ -75,17 +75,20 @@ export class Workload {
     await this.#nodes.settle();
   }
 
-  /** Writes to every replicated topic, ends the open transaction, and begins the next. Retries through any fault. */
+  /** Writes to every replicated topic. Retries through any fault. */
   async write(): Promise<void> {
-    const transact = async () => {
-      await this.endTransaction();
-      await this.#beginTransaction();
-    };
-    const [writes] = await Promise.all([
-      this.#send(this.#producer, "plain", "compacted"),
-      transact(),
-    ]);
-    this.#expect(writes);
+    await Promise.all([this.writePlain(), this.writeTransactional()]);
+  }
+
+  /** Writes outside a transaction. */
+  async writePlain(): Promise<void> {
+    this.#expect(await this.#send(this.#producer, "plain", "compacted"));
+  }
+
+  /** Ends the open transaction, and begins the next. */
+  async writeTransactional(): Promise<void> {
+    await this.endTransaction();
+    await this.#beginTransaction();
   }
 
   /** Writes what needs all nodes to be healthy. */

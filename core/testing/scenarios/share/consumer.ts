@@ -125,9 +125,8 @@ export class SimShareConsumer {
           ...each,
           id: `${member.topicId}:${member.partition}:${each.offset}`,
         }));
-        // A delivery is not stored, so nothing fences a stale leader until it stores an acknowledgement.
-        if (!isStale) {
-          for (const each of held) ledger.delivered(each, sentMs, nowMs());
+        for (const each of held) {
+          ledger.delivered(each, sentMs, nowMs(), isStale);
         }
       } finally {
         for (const each of sent) {

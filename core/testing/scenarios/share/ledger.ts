@@ -42,16 +42,19 @@ export class ShareLedger {
     { id, deliveryCount }: Delivery,
     fetchSentMs: number,
     nowMs: number,
+    isLeaderStale: boolean,
   ): void {
     this.deliveryCount++;
+    check(
+      deliveryCount <= this.#deliveryCountLimit,
+      `${id} is delivered with count ${deliveryCount}`,
+    );
+    // A delivery is not stored, so nothing fences a stale leader until it stores an acknowledgement.
+    if (isLeaderStale) return;
     const finishedMs = this.#finishedMs.get(id) ?? Infinity;
     check(
       fetchSentMs < finishedMs,
       `${id} is delivered again after its acknowledgement was confirmed at ${finishedMs}`,
-    );
-    check(
-      deliveryCount <= this.#deliveryCountLimit,
-      `${id} is delivered with count ${deliveryCount}`,
     );
     const released = this.#released.get(id);
     if (released === undefined || fetchSentMs < released.confirmedMs) return;
