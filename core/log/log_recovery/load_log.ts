@@ -2,9 +2,9 @@
 //
 // After a clean shutdown only the end of the last segment is read. After a crash, all
 // segments from the one with the recovery point on are read; the log is truncated at
-// the first invalid batch, and later segments are dropped. If only the process was
-// killed, only the headers are read, and the log is read in full if they are
-// inconsistent.
+// the first invalid batch, and later segments are dropped or set aside. If only the
+// process was killed, only the headers are read, and the log is read in full if they
+// are inconsistent.
 
 import type { ScanFault } from "../segment/batch_scan.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
@@ -22,6 +22,7 @@ import {
   recoverSegment,
   type RecoveryReading,
 } from "./recover_segment.ts";
+import { isTransient } from "../directories/log_directory_state.ts";
 import { isRenewed } from "../directories/recreated_logs.ts";
 import {
   joinEpochs,
@@ -300,8 +301,7 @@ class LogLoader {
    * any of those may be left.
    */
   #dropDeleted(): void {
-    const { logStartOffset, isClean, isStartSaved, expected, report } =
-      this.#options;
+    const { logStartOffset, isClean, isStartSaved, expected } = this.#options;
     const count = this.#segments.floorIndex(logStartOffset);
     if (count <= 0) return;
     const deleted = this.#segments.removeFirst(count);
@@ -311,11 +311,15 @@ class LogLoader {
       return deleted.forEach((segment) => segment.remove());
     }
     // No checkpoint has committed their deletion, so they may have been copied here on purpose.
-    const folder = moveToStray(this.#environment.host, this.#options, deleted);
-    report(
+    this.#setAside(deleted, `below its log start offset ${logStartOffset}`);
+  }
+
+  #setAside(segments: readonly Segment[], where: string): void {
+    const folder = moveToStray(this.#environment.host, this.#options, segments);
+    this.#options.report(
       `${
         nameOf(this.#options)
-      } had segments below its log start offset ${logStartOffset}. They were moved to "${folder}"; read them with kq log dump`,
+      } had segments ${where}. They were moved to "${folder}"; read them with kq log dump`,
     );
   }
 
@@ -535,12 +539,12 @@ class LogLoader {
     // Without the manifest and a recovery point, old corruption looks like a torn tail.
     const mayBeFlushed = isManifestLost && this.#recoveryPoint === 0;
     if (mayBeFlushed && later.some(({ sizeBytes }) => sizeBytes > 0)) {
-      const folder = moveToStray(this.#environment.host, this.#options, later);
-      return report(
-        `${nameOf(this.#options)} had segments from offset ${
-          later[0].baseOffset
-        } on that do not follow its earlier records. They were moved to "${folder}"; read them with kq log dump`,
-      );
+      try {
+        return this.#setAside(later, "after a gap or a corrupt batch");
+      } catch (error) {
+        // A full disk has no space for the folder, and the broker must start to free any.
+        if (!isTransient(error)) throw error;
+      }
     }
     for (const segment of later) {
       report(

@@ -1,4 +1,5 @@
 import { deepEqual, match, ok, strictEqual, throws } from "node:assert/strict";
+import { HostError } from "../../platform/host/host.ts";
 import {
   appendTest,
   createTestLog,
@@ -238,15 +239,33 @@ Deno.test("segments after a truncated one, or after a hole, are dropped", () =>
     deepEqual(verifyPartition(sim.host.disk, FOLDER), []);
   }));
 
+/** Removes the manifest, the recovery points and the end of the first segment. */
+function tearWithoutRecoveryPoint(sim: SimHost): void {
+  for (const path of sim.disk.paths()) {
+    if (/manifest|recovery-point/.test(path)) sim.host.disk.remove(path);
+  }
+  sim.disk.writeFile(FIRST_LOG, sim.disk.readFile(FIRST_LOG).slice(0, -10));
+}
+
+Deno.test("a log opens although a full disk cannot set its segments aside", () =>
+  recovered("kill", (sim) => {
+    tearWithoutRecoveryPoint(sim);
+    const { disk } = sim.host;
+    const makeDirectory = disk.makeDirectory.bind(disk);
+    disk.makeDirectory = (path) => {
+      if (path.endsWith("-stray")) throw new HostError("noSpace", "full");
+      makeDirectory(path);
+    };
+  }, ({ reports }, sim) => {
+    match(reports.join(), /Dropped/);
+    deepEqual(logPaths(sim), [FIRST_LOG]);
+  }));
+
 Deno.test("without a recovery point, segments after a truncated one are set aside", () => {
   let later: Uint8Array[] = [];
   return recovered("kill", (sim) => {
-    for (const path of sim.disk.paths()) {
-      if (/manifest|recovery-point/.test(path)) sim.host.disk.remove(path);
-    }
-    const [first, ...rest] = logPaths(sim);
-    later = rest.map((path) => sim.disk.readFile(path));
-    sim.disk.writeFile(first, sim.disk.readFile(first).slice(0, -10));
+    tearWithoutRecoveryPoint(sim);
+    later = logPaths(sim).slice(1).map((path) => sim.disk.readFile(path));
   }, async ({ log, dirs, reports }, sim) => {
     strictEqual(log.segments.count, 1);
     match(reports.join(), /moved to ".*-stray"/);
