@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Replaces node OLD, which may be dead, with the running node NEW, and waits until the cluster is healthy.
-# A dead OLD is removed from the cluster. A running OLD is only drained: remove it before you stop it.
+# A dead OLD is removed from the cluster if possible. A running OLD is only drained: remove it before you stop it.
 set -euo pipefail
 [ $# -eq 2 ] || { [ $# -eq 4 ] && [ "$3" = --throttle ]; } || { echo "usage: $0 OLD NEW [--throttle RATE]" >&2; exit 2; }
 old=$1 new=$2
@@ -13,7 +13,9 @@ offline=$(kq topic describe --unavailable -o name)
 problem=$(kq broker add "$new" --dry-run 2>&1 >/dev/null) || { status=$?; echo "$problem" >&2; exit $status; }
 brokers=$(kq broker list -o csv)
 # Only a running broker has an address.
-is_dead() { ! grep -Eq "^(${old//,/|}),[^,]" <<<"$brokers"; }
+is_dead() {
+  awk -F, -v old="$old" 'BEGIN { split(old, ids, ",") } NR > 1 && $2 != "" { for (i in ids) if (ids[i] + 0 == $1) exit 1 }' <<<"$brokers"
+}
 # Apache Kafka and earlier releases would reject a caller's own removal of the voter after kq broker replace.
 remembers_removals() { kq config get broker "${new%%,*}" --all -o name | grep -x removed.brokers >/dev/null; }
 # Exit code 3 means that OLD cannot be removed yet, as when the quorum needs it. It can still be drained.
@@ -25,6 +27,6 @@ if is_dead && remembers_removals && may_remove; then
 else
   kq broker drain "$old" "$@"
   kq broker add "$new" "$@"
-  echo "node $old is drained; take it out of the cluster with kq broker remove $old" >&2
+  echo "node $old is only drained; before you stop it for good, take it out of the cluster with kq broker remove $old" >&2
 fi
 kq wait cluster --healthy --ensemble --for 10m
