@@ -138,6 +138,8 @@ for (let seed = 11; seed < 11 + caseCount(2, 60); seed++) {
         () => restartAll(topic, seed, 100),
       );
       const { dataProblems } = await clusterHealth(topic.admin);
+      const kept = new Set(topic.strayValues);
+      deepEqual(lost.filter((value) => !kept.has(value)), []);
       equal(topic.strayFiles.length > 0, lost.length > 0);
       equal(dataProblems.length > 0, lost.length > 0);
     }));
