@@ -48,7 +48,7 @@ export function remainingTasks(
     `${
       successors.length > 0
         ? "replace the old address in"
-        : "delete the old address from"
+        : "delete or replace the old address in"
     } the clients' bootstrap.servers` +
       (isQuorumDynamic
         ? ", and wherever controller.quorum.bootstrap.servers lists it"
