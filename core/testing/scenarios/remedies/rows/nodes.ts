@@ -13,7 +13,7 @@ const HEALTH = "kq cluster health";
 const IDLE = "kq doctor --only idle-brokers";
 
 /** Node 3's machine fails for good, and node 4 starts. */
-export async function loseNode(site: Site, operator: Operator): Promise<void> {
+async function loseNode(site: Site, operator: Operator): Promise<void> {
   await site.kill(3);
   site.brokers.delete(3);
   await operator.sees(HEALTH, /broker 3 is offline.*voter 3 is offline/s);

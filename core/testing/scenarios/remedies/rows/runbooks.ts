@@ -9,7 +9,6 @@ import {
 } from "node:assert/strict";
 import type { Remedy } from "../remedy.ts";
 import { THREE } from "../site.ts";
-import { loseNode } from "./nodes.ts";
 
 function runbook(
   name: string,
@@ -41,7 +40,10 @@ export const runbookRemedies: readonly Remedy[] = [
     }
   }),
   runbook("replace-broker.sh", async (site, operator) => {
-    await loseNode(site, operator);
+    await site.addNode(4);
+    // The runbook starts before the session of the killed broker expires.
+    await site.kill(3);
+    site.brokers.delete(3);
     await operator.follows("replace-broker.sh 3 4 --throttle 30MB/s");
   }, "deploy.md"),
   runbook("replay.sh", async (site, operator) => {
