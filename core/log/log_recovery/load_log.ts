@@ -544,6 +544,11 @@ class LogLoader {
       } catch (error) {
         // A full disk has no space for the folder, and the broker must start to free any.
         if (!isTransient(error)) throw error;
+        report(
+          `Cannot set aside the later segments of ${nameOf(this.#options)}: ${
+            (error as Error).message
+          }`,
+        );
       }
     }
     for (const segment of later) {

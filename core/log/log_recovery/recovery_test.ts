@@ -257,7 +257,7 @@ Deno.test("a log opens although a full disk cannot set its segments aside", () =
       makeDirectory(path);
     };
   }, ({ reports }, sim) => {
-    match(reports.join(), /Dropped/);
+    match(reports.join(), /Cannot set aside .*: full,Dropped/);
     deepEqual(logPaths(sim), [FIRST_LOG]);
   }));
 
