@@ -222,7 +222,7 @@ async function remainingDuties(
   for (const { id } of voters) {
     if (!ids.includes(id)) continue;
     duties.push(
-      `node ${id} is still a voter of the metadata quorum: to take it out for good, run kq broker remove ${id}`,
+      `node ${id} is still a voter of the metadata quorum: before you stop it for good, run kq broker remove ${id}`,
     );
   }
   return duties;

@@ -7,14 +7,15 @@ old=$1 new=$2
 shift 2
 [ "$old" != "$new" ] || { echo "OLD and NEW are the same broker" >&2; exit 2; }
 
+# A killed broker counts as running until its session expires.
+deadline=$((SECONDS + 30))
+while [ $SECONDS -lt $deadline ] && kq broker list -o json | grep 'not responding' >/dev/null; do sleep 1; done
 offline=$(kq topic describe --unavailable -o name)
 [ -z "$offline" ] || { echo "partitions without a leader cannot be moved, in:" $offline >&2; exit 1; }
 # Fails unless NEW is running. The plan that it prints is not the plan of the replacement.
 problem=$(kq broker add "$new" --dry-run 2>&1 >/dev/null) || { status=$?; echo "$problem" >&2; exit $status; }
-# A killed broker keeps its address in the list until its session expires.
-deadline=$((SECONDS + 30))
-while [ $SECONDS -lt $deadline ] && kq broker list -o json | grep 'not responding' >/dev/null; do sleep 1; done
 brokers=$(kq broker list -o csv)
+# An offline broker has no address.
 is_dead() {
   awk -F, -v old="$old" 'BEGIN { split(old, ids, ",") } NR > 1 && $2 != "" { for (i in ids) if (ids[i] + 0 == $1) exit 1 }' <<<"$brokers"
 }
