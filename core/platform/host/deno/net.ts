@@ -10,9 +10,11 @@ import { OffloadedWrites } from "../linux/offloaded_write.ts";
 import { PolledSocket } from "../linux/poller.ts";
 import { sendPieces } from "../linux/send_file.ts";
 import {
+  acceptUnpaced,
   descriptorOf,
   receiveAtOnce,
   resetAtClose,
+  sendUnpaced,
   setReceiveBuffer,
 } from "../linux/socket.ts";
 import {
@@ -71,6 +73,9 @@ export class DenoConnection implements Connection, PolledReads {
     accepted?.retain();
     const descriptor = descriptorOf(socket);
     if (descriptor === null) return;
+    if (socket.remoteAddr.hostname === socket.localAddr.hostname) {
+      sendUnpaced(descriptor);
+    }
     const sending = {
       descriptor: () => {
         if (!this.#isOpen) throw this.#closed("write to");
@@ -275,6 +280,7 @@ export class DenoNet implements Net {
         return await listenEncrypted({ host, port: address.port }, accept, tls);
       }
       const socket = listenAt({ host, port: address.port });
+      acceptUnpaced(socket.addr);
       const listener = new DenoListener(socket, accept);
       return {
         address: listener.address,
@@ -337,7 +343,10 @@ async function listenEncrypted(
   const pool = tls.threads === undefined || tls.allowsPlain
     ? null
     : (await import("../tls/threads/pool.ts")).newThreadPool(tls.threads);
-  return await listenTls(address, accept, tls, pool);
+  const listener = await listenTls(address, accept, tls, pool);
+  const { host: hostname, port } = listener.address;
+  acceptUnpaced({ transport: "tcp", hostname, port });
+  return listener;
 }
 
 /** `""` is both families if the machine has IPv6, otherwise only IPv4. */

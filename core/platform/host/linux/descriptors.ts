@@ -16,13 +16,14 @@ const addressFamily = new Uint16Array(address.buffer);
 /** By both addresses, as of the last scan: many connections may time out together. */
 let seen = new Map<string, number>();
 
+/** @param peer `null` for a listener. */
 export function findDescriptor(
   local: Deno.NetAddr,
-  peer: Deno.NetAddr,
+  peer: Deno.NetAddr | null,
 ): number | null {
   const system = linux();
   if (system === null) return null;
-  const key = `${textOf(local)} ${textOf(peer)}`;
+  const key = `${textOf(local)} ${peer === null ? "" : textOf(peer)}`;
   if (keyOf(system, seen.get(key) ?? -1) !== key) {
     seen = new Map(
       openDescriptors().map((each) => [keyOf(system, each), each]),

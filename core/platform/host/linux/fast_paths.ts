@@ -16,6 +16,8 @@ export const FAST_PATHS = {
   poller: { row: "100 B, 1,000 connections" },
   /** Records go from the page cache to the socket: `send_file.ts`. */
   sendFile: { row: "fetch 1 MiB, 50 consumers" },
+  /** No pacing on loopback, where the system's default is BBR: `socket.ts`. */
+  loopbackReno: { row: "fetch 1 MiB, 50 consumers" },
   /** `pread` and `pwrite`: `positional_io.ts`. */
   positionalIo: { row: "fetch 32 KiB, 50 consumers" },
   /** The CPU's CRC-32C instruction: `crc32c.ts`. */

@@ -2,9 +2,10 @@
 // complete immediately needs no event loop round trip. Waiting, end of stream and
 // errors are left to the socket's own reads and writes.
 //
-// Source: send(2), recv(2), socket(7).
+// Source: send(2), recv(2), socket(7), tcp(7).
 
 import { findDescriptor } from "./descriptors.ts";
+import { usesFastPath } from "./fast_paths.ts";
 import { linux } from "./libc.ts";
 
 /** MSG_DONTWAIT and MSG_NOSIGNAL. */
@@ -14,6 +15,10 @@ const MORE_FOLLOWS = 0x8000;
 const SOL_SOCKET = 1;
 const SO_RCVBUF = 8;
 const SO_LINGER = 13;
+const IPPROTO_TCP = 6;
+const TCP_CONGESTION = 13;
+/** The one congestion control that every kernel has and allows. */
+const RENO = new TextEncoder().encode("reno");
 
 /** The descriptor of an accepted connection; `null` if direct access is not available. */
 export function descriptorOf(socket: Deno.TcpConn): number | null {
@@ -54,6 +59,28 @@ function setOption(
   const descriptor = findDescriptor(localAddr, remoteAddr);
   if (descriptor === null) return;
   linux()!.setsockopt(descriptor, SOL_SOCKET, name, value, value.byteLength);
+}
+
+/** For a peer on this machine: there is no link to congest, and BBR's pacing costs a timer for each packet. */
+export function sendUnpaced(descriptor: number): void {
+  if (!usesFastPath("loopbackReno")) return;
+  linux()!.setsockopt(
+    descriptor,
+    IPPROTO_TCP,
+    TCP_CONGESTION,
+    RENO,
+    RENO.length,
+  );
+}
+
+/**
+ * The same for all connections that a loopback listener accepts. A connection that
+ * started with BBR keeps its timers under Reno too; one that inherits Reno never has any.
+ */
+export function acceptUnpaced(addr: Deno.NetAddr): void {
+  if (addr.hostname !== "::1" && !addr.hostname.startsWith("127.")) return;
+  const descriptor = findDescriptor(addr, null);
+  if (descriptor !== null) sendUnpaced(descriptor);
 }
 
 /** @returns How many bytes the socket accepted without waiting; 0 also on failure. */

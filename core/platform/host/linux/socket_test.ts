@@ -3,9 +3,10 @@ import { freePorts } from "../../../testing/free_ports.ts";
 import { findDescriptor } from "./descriptors.ts";
 import { linux } from "./libc.ts";
 import { DenoNet } from "../deno/net.ts";
-import { descriptorOf, setReceiveBuffer } from "./socket.ts";
+import { acceptUnpaced, descriptorOf, setReceiveBuffer } from "./socket.ts";
 import { NodeNet } from "../node/net.ts";
 
+const [IPPROTO_TCP, TCP_CONGESTION] = [6, 13];
 const [SOL_SOCKET, SO_RCVBUF] = [1, 8];
 
 /** A test with both ends of a new connection. */
@@ -16,6 +17,7 @@ function testConnected(
   Deno.test(name, { ignore: linux() === null }, async () => {
     const address = { hostname: "127.0.0.1", port: freePorts() };
     using listener = Deno.listen(address);
+    acceptUnpaced(listener.addr);
     using client = await Deno.connect(address);
     using accepted = await listener.accept();
     test(client, accepted);
@@ -52,6 +54,11 @@ testConnected("a socket is no longer found once it is closed", (client) => {
   ok(foundOf(client) !== null);
   client.close();
   strictEqual(foundOf(client), null);
+});
+
+testConnected("connections to loopback begin with Reno", (_, accepted) => {
+  const name = optionOf(accepted, IPPROTO_TCP, TCP_CONGESTION);
+  strictEqual(new TextDecoder().decode(name).replaceAll("\0", ""), "reno");
 });
 
 testConnected("a receive buffer is as large as it was set", (client) => {
