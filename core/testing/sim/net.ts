@@ -43,6 +43,14 @@ interface Listening {
   readonly accept: (connection: Connection) => void;
 }
 
+/** What a firewall knows of one connection. */
+interface Flow {
+  /** `from>to:port`. */
+  readonly route: string;
+  /** When a packet last passed, in either direction. */
+  activeMs: number;
+}
+
 export class SimNet {
   readonly loop: SimLoop;
   latencyMs: readonly [low: number, high: number];
@@ -65,6 +73,7 @@ export class SimNet {
   readonly #slowMs = new Map<string, number>();
   /** By sending node. */
   readonly #packetMaxBytes = new Map<string, number>();
+  #firewallIdleMs = Infinity;
   #nextPort = 40_000;
 
   constructor(loop: SimLoop, random: SimRandom, options: SimNetOptions = {}) {
@@ -122,6 +131,14 @@ export class SimNet {
     this.#reset((end) => end.node === from && end.madeTo === to);
   }
 
+  /**
+   * Puts a stateful firewall between all nodes. It allows new connections, and silently drops
+   * the traffic of a connection that was once idle for `idleMs`.
+   */
+  forgetIdleConnections(idleMs: number): void {
+    this.#firewallIdleMs = idleMs;
+  }
+
   /** Drops the larger packets that a node sends to other nodes, as a wrong MTU does. */
   limitPackets(from: string, maxBytes: number): void {
     this.#packetMaxBytes.set(from, maxBytes);
@@ -132,13 +149,14 @@ export class SimNet {
     this.#slowMs.set(`${from}>${to}`, byMs);
   }
 
-  /** Ends all partitions, refusals and extra latency; blocked data is then delivered. */
+  /** Ends all partitions, firewalls, refusals and extra latency; blocked data is then delivered. */
   heal(): void {
     this.#blocked.clear();
     this.#blockedPorts.clear();
     this.#refusedConnections.clear();
     this.#slowMs.clear();
     this.#packetMaxBytes.clear();
+    this.#firewallIdleMs = Infinity;
     for (const end of this.#connections) end.outgoing.pump();
   }
 
@@ -278,7 +296,10 @@ export class SimNet {
     },
   ): SimConnection {
     const isLocal = node === target;
-    const route = `${node}>${target}:${address.port}`;
+    const flow: Flow = {
+      route: `${node}>${target}:${address.port}`,
+      activeMs: this.loop.nowMs,
+    };
     const clientAddress = `${isLocal ? "127.0.0.1" : node}:${this.#nextPort++}`;
     const serverAddress = `${isLocal ? "127.0.0.1" : target}:${address.port}`;
     const client = new SimConnection({
@@ -287,7 +308,7 @@ export class SimNet {
       peer: serverAddress,
       local: clientAddress,
       life,
-      link: this.#link(node, target, route),
+      link: this.#link(node, target, flow),
       isNodeUp: () => this.#isUp(node),
     });
     const server = new SimConnection({
@@ -296,7 +317,7 @@ export class SimNet {
       local: serverAddress,
       life: listening.life,
       paths: listening.paths,
-      link: this.#link(target, node, route),
+      link: this.#link(target, node, flow),
       isNodeUp: () => this.#isUp(target),
     });
     SimConnection.join(client, server);
@@ -313,7 +334,7 @@ export class SimNet {
     return client;
   }
 
-  #link(from: string, to: string, route: string): SimLink {
+  #link(from: string, to: string, flow: Flow): SimLink {
     return {
       loop: this.loop,
       random: this.#random,
@@ -324,9 +345,17 @@ export class SimNet {
       isBlocked: (sizeBytes) =>
         (from !== to &&
           sizeBytes > (this.#packetMaxBytes.get(from) ?? Infinity)) ||
-        this.#isBlocked(from, to) || this.#blockedPorts.has(route),
+        this.#isBlocked(from, to) || this.#blockedPorts.has(flow.route) ||
+        (from !== to && !this.#passFirewall(flow)),
       splitProbability: this.splitProbability,
     };
+  }
+
+  /** @returns Whether a packet passes. If so, the connection's idle time starts again. */
+  #passFirewall(flow: Flow): boolean {
+    if (this.loop.nowMs - flow.activeMs > this.#firewallIdleMs) return false;
+    flow.activeMs = this.loop.nowMs;
+    return true;
   }
 
   #latency(): number {

@@ -85,6 +85,28 @@ Deno.test("a one-way SimNet.partition() lets the other direction through", async
   });
 });
 
+Deno.test("SimNet.forgetIdleConnections() drops the traffic of idle connections only", async () => {
+  const { a, b, net } = twoNodes(6);
+  await a.run(async () => {
+    net.forgetIdleConnections(1000);
+    const { client, server } = await join(a.host, b.host);
+    for (let round = 0; round < 3; round++) {
+      await sleep(a.host.clock, 900);
+      await client.write(one);
+      strictEqual(await server.read(new Uint8Array(1)), 1);
+    }
+    await sleep(a.host.clock, 1100);
+    let readCount = 0;
+    for (const end of [client, server]) {
+      await end.write(one);
+      end.read(new Uint8Array(1)).then(() => readCount++);
+    }
+    await sleep(a.host.clock, 60_000);
+    strictEqual(readCount, 0);
+    (await a.host.net.connect({ host: "b", port: 7 })).close();
+  });
+});
+
 Deno.test("SimNet times out a connect across a partition", async () => {
   const { a, b, net } = twoNodes(7);
   await a.run(async () => {
