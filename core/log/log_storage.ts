@@ -6,7 +6,7 @@
 // offline.
 
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
-import { giveWay, HostError } from "../platform/host/host.ts";
+import { giveWay } from "../platform/host/host.ts";
 import type { BatchSummary } from "./segment/batch_summary.ts";
 import { LogMaintenance } from "./compaction/maintenance.ts";
 import type { Place } from "./segment/file_pool.ts";
@@ -24,10 +24,11 @@ import {
 } from "./producers/producer_state.ts";
 import type { RecentStates } from "./producers/recent_states.ts";
 import { replayProducers } from "./producers/replay_producers.ts";
-import { CLEANED_SUFFIX, Segment, SWAP_SUFFIX } from "./segment/segment.ts";
+import type { Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 import { SegmentRemovals } from "./segment/segment_removals.ts";
-import { newSegmentOptions, SegmentWriter } from "./segment/segment_writer.ts";
+import { SegmentSwap } from "./segment_swap.ts";
+import { SegmentWriter } from "./segment/segment_writer.ts";
 import { isSmall } from "./log_recovery/small_log.ts";
 import {
   type AppendStart,
@@ -45,6 +46,7 @@ export class LogStorage {
   readonly stateFiles: PartitionStateFiles;
   readonly maintenance = new LogMaintenance();
   readonly unwritten: UnwrittenAppends;
+  readonly swap: SegmentSwap;
   readonly #environment: LogEnvironment;
   readonly #snapshots: ProducerSnapshots;
   readonly #recentStates: RecentStates;
@@ -162,6 +164,12 @@ export class LogStorage {
       writer: this.#writer,
       stateFiles: this.stateFiles,
       unwritten: this.unwritten,
+    });
+    this.swap = new SegmentSwap(environment, this, {
+      removals: this.#removals,
+      snapshots: this.#snapshots,
+      isAbandoned: () => this.#isAbandoned,
+      onSwapped: () => this.#wasWritten = true,
     });
   }
 
@@ -477,96 +485,6 @@ export class LogStorage {
     this.#environment.directory.guard(() =>
       this.#writer.roll(this.#endOffset, { isExpired: true })
     );
-  }
-
-  /**
-   * Creates an empty segment that is not in the log, to replace others.
-   *
-   * @param first The first of the segments to replace.
-   */
-  createCleaned(
-    first: Segment,
-    baseOffset: number = first.baseOffset,
-  ): Segment {
-    const { host, pool } = this.#environment;
-    const cleaned = Segment.create({
-      ...newSegmentOptions(host, pool, {
-        place: this.place,
-        config: this.config,
-        baseOffset,
-      }),
-      suffix: CLEANED_SUFFIX,
-    });
-    // It replaces the file of the old one, if only with an empty file.
-    if (baseOffset === first.baseOffset && first.transactions.file.exists()) {
-      cleaned.transactions.file.create();
-    }
-    return cleaned;
-  }
-
-  /**
-   * Replaces adjacent segments with one that has the first one's base offset. After a
-   * crash at any step, startup either finishes the swap (see
-   * `core/log/log_recovery/sweep_folder.ts`) or ignores it.
-   *
-   * @param cleaned Synced, with names that end with `.cleaned`.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
-   */
-  replaceSegments(cleaned: Segment, replaced: readonly Segment[]): void {
-    const { directory, writer } = this.#environment;
-    const index = this.segments.floorIndex(cleaned.baseOffset);
-    assert(
-      replaced.every((segment, at) => this.segments.at(index + at) === segment),
-      "A cleaned segment replaces adjacent segments of the log",
-    );
-    assert(
-      !replaced.includes(this.segments.active),
-      "The active segment is never cleaned",
-    );
-    const removeReplaced = (): void => {
-      this.#removals.add(replaced, this.config["file.delete.delay.ms"]);
-      this.#snapshots.removeBetween(
-        cleaned.baseOffset + 1,
-        this.segments.endOffset(index, this.#endOffset),
-      );
-    };
-    directory.guardWhole(() => {
-      cleaned.changeSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
-      this.segments.replace(index, replaced.length, cleaned);
-      if (writer) writer.withoutWaiting(removeReplaced);
-      else removeReplaced();
-      cleaned.changeSuffix(SWAP_SUFFIX, "");
-    });
-    this.#wasWritten = true;
-  }
-
-  /**
-   * Replaces the first segment with a copy of its later batches. The checkpoint must have a log
-   * start offset inside the copy.
-   *
-   * @param copy Synced, with names that end with `.cleaned`.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
-   */
-  replaceFirstSegment(copy: Segment): void {
-    this.#environment.directory.guardWhole(() =>
-      copy.changeSuffix(CLEANED_SUFFIX, "")
-    );
-    this.segments.insertAfterFirst(copy);
-    this.deleteSegmentsBelow(copy.baseOffset);
-    this.#wasWritten = true;
-  }
-
-  /** Closes a segment that was not swapped into the log, and unlinks it if that is still possible. */
-  discard(cleaned: Segment): void {
-    cleaned.close();
-    if (this.#isAbandoned || !this.#environment.directory.isOnline) return;
-    try {
-      cleaned.remove();
-    } catch (error) {
-      if (!(error instanceof HostError)) throw error;
-      // Leftover files would make the next start misread a later swap.
-      if (!this.#isDeleted) this.#environment.directory.fail(error);
-    }
   }
 
   /**

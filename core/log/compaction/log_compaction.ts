@@ -134,14 +134,14 @@ function cleanableLog(
     modifiedMs: (segment) => storage.modifiedMs(segment),
     setModified: (segment, modifiedMs) =>
       host.disk.setModified(segment.log.path, modifiedMs),
-    createCleaned: (first) => storage.createCleaned(first),
+    createCleaned: (first) => storage.swap.createCleaned(first),
     segmentMaxBytes: freeSpace?.compactedSegmentBytes(log.config) ?? Infinity,
     isDiskTight: () => freeSpace?.mayFillUp === true,
     workSpace: async (wantedBytes) =>
       await freeSpace?.workSpace(wantedBytes) ?? UNLIMITED_SPACE,
     replaceSegments: (cleaned, replaced) =>
-      storage.replaceSegments(cleaned, replaced),
-    discard: (cleaned) => storage.discard(cleaned),
+      storage.swap.replaceSegments(cleaned, replaced),
+    discard: (cleaned) => storage.swap.discard(cleaned),
     settle: async () => {
       log.integrity.compactionStarted();
       await storage.flush();

@@ -1,10 +1,7 @@
 // Opens a partition's log from its folder, after a clean shutdown or after a crash.
 //
-// After a clean shutdown only the end of the last segment is read. After a crash, all
-// segments from the one with the recovery point on are read; the log is truncated at
-// the first invalid batch, and later segments are dropped or set aside. If only the
-// process was killed, only the headers are read, and the log is read in full if they
-// are inconsistent.
+// After a clean shutdown only the end of the last segment is read. After a crash, or if
+// the files turn out to be inconsistent, `recover_log.ts` finds the end of the log.
 
 import type { ScanFault } from "../segment/batch_scan.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
@@ -17,12 +14,8 @@ import { LEADER_EPOCH_CHECKPOINT } from "../partition_state_files.ts";
 import { ProducerSnapshots } from "../producers/producer_snapshots.ts";
 import { ProducerState } from "../producers/producer_state.ts";
 import { RecentStates } from "../producers/recent_states.ts";
-import {
-  orderFault,
-  recoverSegment,
-  type RecoveryReading,
-} from "./recover_segment.ts";
-import { isTransient } from "../directories/log_directory_state.ts";
+import { recoverLog } from "./recover_log.ts";
+import { orderFault } from "./recover_segment.ts";
 import { isRenewed } from "../directories/recreated_logs.ts";
 import {
   joinEpochs,
@@ -113,8 +106,6 @@ class LogLoader {
   #epochCheckpoint = NO_EPOCH_CHECKPOINT;
   #doubt: Doubt | undefined;
   #suspectOffset: number | undefined;
-  /** The index of the first segment that has lost its `.txnindex`. */
-  #firstUnindexed = Infinity;
 
   constructor(environment: LogEnvironment, options: LoadOptions) {
     const { disk } = environment.host;
@@ -162,12 +153,10 @@ class LogLoader {
       options,
       this.#recoveryPoint,
     );
-    this.#firstUnindexed = inspection.firstUnindexed;
     const hasIndexes = inspection.firstUnindexed === Infinity;
     if (this.#segments.count === 0) this.#startAt(options.logStartOffset);
     else if (!options.isClean || !hasIndexes || !this.#takeCleanEnd()) {
-      const isDone = options.wasKilled === true && this.#recover("headers");
-      if (!isDone) this.#recover("all");
+      this.#recover(inspection.firstUnindexed);
     }
 
     if (history === null) this.#checkStartOffset(this.#logEndOffset);
@@ -395,168 +384,30 @@ class LogLoader {
     return { offset, fault: scan.fault };
   }
 
-  /**
-   * The index of the segment with which recovery begins: the one that holds the last flushed
-   * record, or an earlier one that has lost its transaction index. Even a fully flushed segment
-   * may need recovery, because a flush of the active segment does not sync its indexes.
-   */
-  #firstToRecover(): number {
-    const index = this.#segments.floorIndex(this.#recoveryPoint - 1);
-    return Math.max(0, Math.min(index, this.#firstUnindexed));
-  }
-
-  /**
-   * Reads the segments from the recovery point on, as after a crash.
-   *
-   * @returns False if the headers alone were inconsistent; nothing is lost then.
-   */
-  #recover(reading: RecoveryReading): boolean {
-    const { options } = this.#view();
-    const first = this.#firstToRecover();
-    const firstOffset = this.#segments.at(first)!.baseOffset;
-    if (this.#savedEpochs === null) {
-      this.#epochs = rebuildEpochs(this.#segments, firstOffset);
-    }
-    const { confirmedEndOffset } = this.#epochCheckpoint;
-    // The epochs from here on are rebuilt from the batches.
-    const epochsFromOffset = this.#savedEpochs === null
-      ? 0
-      : confirmedEndOffset;
-    this.#epochs.truncateEnd(Math.max(firstOffset, epochsFromOffset));
-    this.#snapshots.removeAbove(firstOffset);
-    replayProducers(this.#producers, this.#snapshots, this.#segments, {
-      endOffset: firstOffset,
+  /** @param firstUnindexed The index of the first segment that has lost its `.txnindex`. */
+  #recover(firstUnindexed: number): void {
+    const recovered = recoverLog({
+      ...this.#options,
+      segments: this.#segments,
+      producers: this.#producers,
+      recentStates: this.#recentStates,
+      snapshots: this.#snapshots,
+      recoveryPoint: this.#recoveryPoint,
+      savedEpochs: this.#savedEpochs === null ? null : this.#epochs,
+      confirmedEndOffset: this.#epochCheckpoint.confirmedEndOffset,
+      firstUnindexed,
+      isCompacted: this.#isCompacted,
+      newSegment: (baseOffset) => this.#newSegment(baseOffset),
+      setAside: (segments, where) => this.#setAside(segments, where),
     });
-    this.#recentStates.truncate(-1);
-    const isBrief = reading === "headers";
-    let endOffset = firstOffset;
-    /** Each segment that follows missing offsets, with the first of those offsets. */
-    const gaps: { index: number; offset: number }[] = [];
-    for (let i = first; i < this.#segments.count; i++) {
-      const segment = this.#segments.at(i)!;
-      if (i > first) {
-        if (
-          segment.baseOffset < endOffset && endOffset >= this.#recoveryPoint
-        ) {
-          if (isBrief) return false;
-          // A crash brought back what a truncation had removed.
-          this.#dropFrom(i);
-          break;
-        }
-        this.#snapshots.write(segment.baseOffset, this.#producers.snapshot());
-      }
-      const recovered = recoverSegment(
-        segment,
-        {
-          startOffset: Math.max(segment.baseOffset, endOffset),
-          nextBaseOffset: this.#segments.at(i + 1)?.baseOffset ?? null,
-        },
-        {
-          epochs: this.#epochs,
-          producers: this.#producers,
-          onBatch: ({ lastOffset, sizeBytes }) =>
-            this.#recentStates.appended(
-              lastOffset + 1,
-              sizeBytes,
-              options.config["segment.bytes"],
-              Infinity,
-            ),
-          epochsFromOffset,
-          recoveryPoint: this.#recoveryPoint,
-          mayHaveHoles: this.#isCompacted,
-          reading,
-          config: options.config,
-          report: options.report,
-        },
-      );
-      if (recovered.isInDoubt) return false;
-      endOffset = recovered.endOffset;
-      if (isBrief && this.#hasHole(i, endOffset)) return false;
-      if (recovered.wasCut || this.#hasHole(i, endOffset)) {
-        this.#dropFrom(i + 1);
-      }
-      if (this.#mayHaveLostEnd(i, endOffset)) {
-        gaps.push({ index: i + 1, offset: endOffset });
-      }
-      if (i < this.#segments.count - 1) segment.finish();
-    }
-    const lastFilled = this.#segments.all().findLastIndex(({ sizeBytes }) =>
-      sizeBytes > 0
-    );
-    const trailing = gaps.find(({ index }) => index > lastFilled);
-    if (trailing !== undefined) {
-      // Without a batch after the gap, no follower could reach the log end offset and join the ISR.
-      this.#dropFrom(trailing.index);
-      return this.#recover(reading);
-    }
-    if (gaps.length > 0) {
-      this.#doubt ??= {
-        offset: gaps[0].offset,
-        reason: "offsets are missing between its segments after a power cut",
-      };
-    }
-    this.#logEndOffset = endOffset;
-    const { active } = this.#segments;
-    if (active.corruptRanges.some((range) => range.end === active.sizeBytes)) {
-      // Nothing can be appended after invalid bytes: continue in another file.
-      active.finish();
-      this.#segments.push(this.#newSegment(endOffset));
-    }
-    return true;
-  }
-
-  /**
-   * Whether records are missing between a segment's end and the next one, because a crash
-   * lost whole batches. A compacted log may have such holes legitimately.
-   */
-  #hasHole(index: number, endOffset: number): boolean {
-    const next = this.#segments.at(index + 1);
-    if (next === undefined || next.baseOffset <= endOffset) return false;
-    return endOffset >= this.#recoveryPoint &&
-      this.#segments.at(index)!.fits(next.baseOffset) && !this.#isCompacted;
-  }
-
-  /**
-   * Whether a power cut may have shortened a closed segment of a compacted log. Later
-   * records stay, because the checkpoints may only be older than a compaction.
-   */
-  #mayHaveLostEnd(index: number, endOffset: number): boolean {
-    const { isClean, wasKilled, cleanedOffset } = this.#options;
-    const nextOffset = this.#segments.at(index + 1)?.baseOffset ?? -1;
-    return this.#isCompacted && !isClean && !wasKilled &&
-      endOffset >= this.#recoveryPoint &&
-      nextOffset > Math.max(endOffset, cleanedOffset ?? 0);
+    this.#logEndOffset = recovered.logEndOffset;
+    this.#epochs = recovered.epochs;
+    this.#isTruncated = recovered.isTruncated;
+    this.#doubt ??= recovered.doubt;
   }
 
   get #isCompacted(): boolean {
     return this.#options.config["cleanup.policy"].includes("compact");
-  }
-
-  #dropFrom(index: number): void {
-    this.#isTruncated = true;
-    const { isManifestLost, report } = this.#options;
-    const later = this.#segments.removeFrom(index);
-    // Without the manifest and a recovery point, old corruption looks like a torn tail.
-    const mayBeFlushed = isManifestLost && this.#recoveryPoint === 0;
-    if (mayBeFlushed && later.some(({ sizeBytes }) => sizeBytes > 0)) {
-      try {
-        return this.#setAside(later, "after a gap or a corrupt batch");
-      } catch (error) {
-        // A full disk has no space for the folder, and the broker must start to free any.
-        if (!isTransient(error)) throw error;
-        report(
-          `Cannot set aside the later segments of ${nameOf(this.#options)}: ${
-            (error as Error).message
-          }`,
-        );
-      }
-    }
-    for (const segment of later) {
-      report(
-        `Dropped "${segment.log.path}": it does not follow what is before it`,
-      );
-      segment.remove();
-    }
   }
 
   /**

@@ -56,17 +56,17 @@ export class SegmentSplit {
     const storage = this.#storage;
     await this.#snapshotProducers(point);
     this.#assertWanted();
-    const copy = storage.createCleaned(this.#source, point.baseOffset);
+    const copy = storage.swap.createCleaned(this.#source, point.baseOffset);
     try {
       await this.#copy(copy, point.position);
       await storage.flush();
       await this.#environment.checkpoint?.("logStart");
       this.#assertWanted();
     } catch (error) {
-      storage.discard(copy);
+      storage.swap.discard(copy);
       throw error;
     }
-    storage.replaceFirstSegment(copy);
+    storage.swap.replaceFirstSegment(copy);
   }
 
   /** A truncation or a recovery rebuilds the producer state from the snapshot at a segment's base offset. */
