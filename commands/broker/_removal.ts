@@ -24,7 +24,7 @@ import {
 } from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
-import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
+import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { isOnline } from "../../core/tools/reassignment/placement.ts";
 import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { runningBrokers, withFurtherBrokers } from "./_node_brokers.ts";
@@ -237,13 +237,13 @@ async function runStep(
   const effects = new Effects();
   switch (kind) {
     case "open":
-      await openBrokers(admin, ids, true, effects);
+      await setAcceptsReplicas(admin, ids, true, effects);
       return await changeMark(admin, clearingOf(placement, "removed", ids));
     case "mark":
       return await changeMark(admin, { mark: "removed", ids, isSet: true });
     case "move": {
       const isKq = remembersRemovals(facts) ||
-        await openBrokers(admin, ids, false, effects);
+        await setAcceptsReplicas(admin, ids, false, effects);
       await finishEarlierElections(admin, placement, successors);
       const moved = await moveReplicasOff(context, admin, {
         ids,
@@ -261,7 +261,7 @@ async function runStep(
     case "clear-marks":
       // Only a running broker changes its own settings. A new node with a dead broker's id clears them.
       if (remembersRemovals(facts)) {
-        await openBrokers(
+        await setAcceptsReplicas(
           admin,
           ids.filter((id) => isOnline(placement, id)),
           true,

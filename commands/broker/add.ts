@@ -22,7 +22,7 @@ import {
   checkMoveFlags,
   moveFlags,
 } from "../../core/tools/reassignment/execute.ts";
-import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
+import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
   arrivingAt,
@@ -99,7 +99,7 @@ export default command({
           if (isDryRun) {
             return await previewPlan(context, admin, plan, { ...flags, rate });
           }
-          const isKq = await openBrokers(admin, ids, true, effects);
+          const isKq = await setAcceptsReplicas(admin, ids, true, effects);
           if (rejoin.ids.length > 0) {
             await effects.track([subject], () => changeMark(admin, rejoin));
             context.note(

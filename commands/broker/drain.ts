@@ -21,7 +21,7 @@ import {
   checkMoveFlags,
   moveFlags,
 } from "../../core/tools/reassignment/execute.ts";
-import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
+import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import {
   isOnline,
   knownBrokers,
@@ -152,7 +152,7 @@ async function drain(
   },
   flags: PlanFlags,
 ): Promise<number | void> {
-  const isExcluded = await openBrokers(admin, ids, false, effects);
+  const isExcluded = await setAcceptsReplicas(admin, ids, false, effects);
   if (isExcluded) noteOffline(context, placement, ids);
   const moved = await moveReplicasOff(context, admin, {
     ids,

@@ -54,12 +54,12 @@ export async function closedBrokers(
 }
 
 /**
- * Has brokers get new replicas, or none. One that does not respond is not cordoned: it may be dead.
+ * Cordons brokers, or lifts their cordon. A broker that does not respond is not cordoned: it may be dead.
  *
  * @returns False if the cluster is not kq, or is an older kq, and does not support
  *   this.
  */
-export async function openBrokers(
+export async function setAcceptsReplicas(
   admin: Admin,
   ids: readonly number[],
   isOpen: boolean,
