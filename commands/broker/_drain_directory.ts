@@ -9,7 +9,6 @@ import {
   type LogDirDescription,
 } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { normalPath } from "../../core/platform/config/broker/broker_checks.ts";
 import { CORDONED_KEY } from "../../core/platform/config/broker/cordoned_directories.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { type ChangeFlags, runChange } from "../../core/tools/change/change.ts";
@@ -40,6 +39,7 @@ import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { DIRECTORY_RATE_KEY } from "../../core/replication/controller/reassignment/decide_throttle.ts";
 import type { PlanFlags } from "./_plan.ts";
 import { errorsOf } from "../../core/tools/change/effects.ts";
+import { normalPath } from "../../core/platform/host/paths.ts";
 
 /** A broker's log directories, and the one to empty. */
 interface Disks {

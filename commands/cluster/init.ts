@@ -29,6 +29,11 @@ import {
   USUAL_PORT,
 } from "./_site_files.ts";
 import { addNodes, hasUsualRegistry, writeSite } from "./_write_site.ts";
+import {
+  isAbsolutePath,
+  normalPath,
+  withoutTrailingSlash,
+} from "../../core/platform/host/paths.ts";
 
 const NODES_MIN = 3;
 /** The two ports above it are used too. */
@@ -128,7 +133,7 @@ export default command({
         `--${stray} applies to a new cluster, not with --add`,
       );
     }
-    const site = new SiteFolder(context, out.replace(/(?<=.)\/+$/, ""));
+    const site = new SiteFolder(context, withoutTrailingSlash(out));
     const existing = isAdding ? site.nodes() : [];
     const firstId = (existing.at(-1)?.id ?? 0) + 1;
     const nodes = args.map((text, index) => parseNode(text, firstId + index));
@@ -155,11 +160,10 @@ export default command({
     const former = flags.from === undefined
       ? undefined
       : new SiteFolder(context, flags.from);
-    const { resolve } = await import("node:path");
     if (
       former &&
-      resolve(absolute(context, out)).startsWith(
-        `${resolve(absolute(context, former.path))}/`,
+      normalPath(absolute(context, out)).startsWith(
+        `${normalPath(absolute(context, former.path))}/`,
       )
     ) {
       throw new UsageError("--out must be outside the folder of --from");
@@ -281,7 +285,7 @@ function checkPlacement(
       "--data: nodes on one machine cannot share a directory; without it, each keeps its data in its own folder",
     );
   }
-  if (data !== undefined && !data.startsWith("/")) {
+  if (data !== undefined && !isAbsolutePath(data)) {
     throw new UsageError(
       `--data: expected an absolute path, got ${JSON.stringify(data)}`,
     );

@@ -18,6 +18,7 @@ import {
   prepareApply,
 } from "../../core/tools/servers/startup_flags.ts";
 import { runLocalCluster } from "./_local_cluster.ts";
+import { resolveFolder } from "../../core/platform/host/paths.ts";
 
 const DEFAULT_DATA = "./kq-cluster";
 
@@ -110,10 +111,7 @@ function absolute(context: CommandContext, path: string): string {
         "comma-separated",
     );
   }
-  const whole = path.startsWith("/")
-    ? path
-    : `${context.process.workingDirectory}/${path.replace(/^(\.\/+)+/, "")}`;
-  return whole.replace(/(?<=.)\/+$/, "");
+  return resolveFolder(context.process.workingDirectory, path);
 }
 
 function lockFolder({ host }: CommandContext, directory: string) {

@@ -49,6 +49,7 @@ import {
   checkJmxFlags,
   jmxSettings,
 } from "../../core/platform/config/jmx_flags.ts";
+import { resolvePath } from "../../core/platform/host/paths.ts";
 
 const DEFAULT_DATA = "./kq-coordinator";
 const DEFAULT_CLIENT_PORT = "2181";
@@ -327,9 +328,7 @@ function absolutePath(
   path: string | undefined,
 ): string | null {
   if (path === undefined) return null;
-  return path.startsWith("/")
-    ? path
-    : `${context.process.workingDirectory}/${path}`;
+  return resolvePath(context.process.workingDirectory, path);
 }
 
 function remarks(

@@ -5,12 +5,17 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { normalPath } from "../../core/platform/config/broker/broker_checks.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
 import { serverStatus } from "../../core/ensemble/server_status.ts";
 import { HostError, sleep } from "../../core/platform/host/host.ts";
 import { text } from "./_script.ts";
 import { runServer, startDaemon, startedServers } from "./_servers.ts";
+import {
+  fileNameOf,
+  normalPath,
+  resolvePath,
+  splitSearchPath,
+} from "../../core/platform/host/paths.ts";
 
 const WAIT_MS = 30_000;
 const POLL_MS = 100;
@@ -128,8 +133,8 @@ function configPath(
   name = own.env("ZOOCFG") ?? "zoo.cfg",
 ): string {
   const absolute = (path: string) =>
-    normalPath(path.startsWith("/") ? path : `${own.workingDirectory}/${path}`);
-  if (name.includes("/")) return absolute(name);
+    normalPath(resolvePath(own.workingDirectory, path));
+  if (name !== fileNameOf(name)) return absolute(name);
   const exists = (path: string) => {
     try {
       return disk.stat(path) !== null;
@@ -141,11 +146,11 @@ function configPath(
   };
   const beside = (bin: string) => [`${bin}/../conf`, `${bin}/../etc/zookeeper`];
   // A compiled executable learns only the name of a link in PATH.
-  const inPath = (own.env("PATH") ?? "").split(":").find((bin) =>
+  const inPath = splitSearchPath(own.env("PATH") ?? "").find((bin) =>
     exists(absolute(`${bin}/${link}`))
   );
   const named = config ?? own.env("ZOOCFGDIR") ?? own.env("ZOO_CONF_DIR");
-  const bin = link.includes("/") ? `${link}/..` : inPath;
+  const bin = link !== fileNameOf(link) ? `${link}/..` : inPath;
   // Unlike in ZooKeeper, the working directory comes first: scripts for kq 0.12 rely on it.
   const directories = named !== undefined
     ? [named, "."]

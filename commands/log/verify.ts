@@ -22,6 +22,11 @@ import {
   type VerifiedDirectory,
   verifyDirectory,
 } from "../../core/log/verify/verify_directory.ts";
+import {
+  fileNameOf,
+  folderOf,
+  withoutTrailingSlash,
+} from "../../core/platform/host/paths.ts";
 
 /** How long a running broker may take to rename a temporary file. */
 const RENAME_WAIT_MS = 1000;
@@ -268,9 +273,9 @@ function placesOf(disk: Disk, paths: readonly string[]): DirectoryPlace[] {
         `directory ${path} does not exist`,
       );
     }
-    const trimmed = path.length > 1 ? path.replace(/\/+$/, "") : path;
+    const trimmed = withoutTrailingSlash(path);
     if (disk.list(trimmed).some((name) => parseFileOffset(name) !== null)) {
-      const [directory, name] = splitPath(trimmed);
+      const [directory, name] = [folderOf(trimmed), fileNameOf(trimmed)];
       const names = single.get(directory) ?? [];
       single.set(directory, [...names, name]);
     } else if (
@@ -284,11 +289,4 @@ function placesOf(disk: Disk, paths: readonly string[]): DirectoryPlace[] {
   }
   for (const [directory, names] of single) places.push({ directory, names });
   return places;
-}
-
-function splitPath(path: string): [directory: string, name: string] {
-  const slash = path.lastIndexOf("/");
-  return slash === -1
-    ? [".", path]
-    : [path.slice(0, Math.max(1, slash)), path.slice(slash + 1)];
 }

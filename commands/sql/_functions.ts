@@ -6,6 +6,7 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { SqlContext } from "../../core/processing/sql/engine/apply.ts";
 import { withFunctions } from "../../core/processing/sql/functions/user_functions.ts";
+import { fileUrlOf, resolvePath } from "../../core/platform/host/paths.ts";
 
 export const functionFlags = {
   functions: {
@@ -31,12 +32,8 @@ export async function loadFunctions(
   paths: readonly string[],
 ): Promise<(sqlContext: SqlContext) => SqlContext> {
   const modules = await Promise.all(paths.map((path) => {
-    const absolute = path.startsWith("/")
-      ? path
-      : `${context.process.workingDirectory}/${path}`;
-    return import(
-      `file://${absolute.split("/").map(encodeURIComponent).join("/")}`
-    ).catch((error) => {
+    const absolute = resolvePath(context.process.workingDirectory, path);
+    return import(fileUrlOf(absolute)).catch((error) => {
       throw new UsageError(`cannot load ${path}: ${error.message}`);
     });
   }));

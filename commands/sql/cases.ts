@@ -15,6 +15,7 @@ import {
 } from "../../core/processing/sql/cases/test_file.ts";
 import { newSqlContext } from "../../core/processing/sql/engine/apply.ts";
 import { SqlError } from "../../core/processing/sql/sql_error.ts";
+import { besideFile } from "../../core/platform/host/paths.ts";
 
 export default command({
   details: `
@@ -39,7 +40,6 @@ export default command({
     const counts = { passed: 0, failed: 0 };
     for (const file of files) {
       const text = decodeUtf8(readNamedFile(context, file));
-      const folder = file.slice(0, file.lastIndexOf("/") + 1);
       for (const test of testsOf(file, text)) {
         const failure = runTest(test, {
           sqlContext: newSqlContext({
@@ -48,7 +48,7 @@ export default command({
           }),
           readScript: (path) => {
             // Tests of ksqlDB write paths from their own root.
-            const beside = folder + path.replace(/^\/+/, "");
+            const beside = besideFile(file, path.replace(/^\/+/, ""));
             const isThere = context.host.disk.stat(beside) !== null;
             return decodeUtf8(readNamedFile(context, isThere ? beside : path));
           },

@@ -15,6 +15,7 @@ import type { Hooks } from "../../core/processing/streams/runtime/hooks.ts";
 import type { Topology } from "../../core/processing/streams/topology/topology.ts";
 import { TopologyError } from "../../core/processing/streams/topology/topology_error.ts";
 import { urlOf } from "../../core/platform/host/deno/worker.ts";
+import { resolvePath } from "../../core/platform/host/paths.ts";
 
 /** The exports of an application's file. */
 export interface StreamsProgram {
@@ -37,9 +38,7 @@ export async function loadProgram(
   context: CommandContext,
   file: string,
 ): Promise<StreamsProgram> {
-  const path = file.startsWith("/")
-    ? file
-    : `${context.process.workingDirectory}/${file}`;
+  const path = resolvePath(context.process.workingDirectory, file);
   // A file that cannot be read gets the same error as in every command.
   await readText(context, path);
   for (

@@ -29,6 +29,7 @@ import {
   checkMetricsPort,
   metricsAddress,
 } from "../../core/tools/servers/metrics_address.ts";
+import { fileNameOf } from "../../core/platform/host/paths.ts";
 
 /** Defaults for short-lived commands that do not suit a long-running one. */
 const OF_SHORT_COMMANDS = [
@@ -190,7 +191,7 @@ async function configOf(
   for (const key of OF_SHORT_COMMANDS) connection.delete(key);
   const isNamed = flags["bootstrap-server"] !== undefined ||
     flags.profile !== undefined || flags["command-config"] !== undefined;
-  const name = file.split("/").at(-1)!.replace(/\.\w+$/, "");
+  const name = fileNameOf(file).replace(/\.\w+$/, "");
   const own = Object.entries(program.config);
   return new Map([
     ["application.id", name],

@@ -8,12 +8,12 @@
 //
 // short: scripts/deno run -A scripts/checks/file_faults.ts manifest
 
-import { folderOf } from "../../core/platform/host/replace_file.ts";
 import { ageDisks } from "../../core/testing/scenarios/file_faults/aged_cluster.ts";
 import {
   fileFaults,
   runFileFault,
 } from "../../core/testing/scenarios/file_faults/file_faults.ts";
+import { folderOf } from "../../core/platform/host/paths.ts";
 
 const [pattern = "", seed = "1"] = Deno.args;
 const disks = await ageDisks();

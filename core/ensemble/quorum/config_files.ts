@@ -23,6 +23,7 @@ import { type Disk, HostError } from "../../platform/host/host.ts";
 import type { ConfigKeeper } from "./configurations.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum_config.ts";
 import { type Logger, WARN } from "../../platform/base/logger.ts";
+import { fileNameOf, folderOf } from "../../platform/host/paths.ts";
 
 interface ConfigFilesOptions {
   readonly disk: Disk;
@@ -57,15 +58,15 @@ export class ConfigFiles implements ConfigKeeper {
   /** The newest configuration that was active on a server without a configuration file, or null. */
   readActive(): QuorumConfig | null {
     const { disk, path } = this.#options;
-    const slash = path.lastIndexOf("/");
-    const prefix = `${path.slice(slash + 1)}.dynamic.`;
-    if (disk.stat(path.slice(0, slash)) === null) return null;
+    const folder = folderOf(path);
+    const prefix = `${fileNameOf(path)}.dynamic.`;
+    if (disk.stat(folder) === null) return null;
     let newest: QuorumConfig | null = null;
-    for (const name of disk.list(path.slice(0, slash))) {
+    for (const name of disk.list(folder)) {
       if (!name.startsWith(prefix)) continue;
       const version = versionOfName(name);
       if (version === null || version <= (newest?.version ?? -1n)) continue;
-      const found = readConfigFile(disk, `${path.slice(0, slash)}/${name}`);
+      const found = readConfigFile(disk, `${folder}/${name}`);
       newest = found?.withVersion(version) ?? newest;
     }
     return newest;
@@ -140,7 +141,7 @@ export class ConfigFiles implements ConfigKeeper {
   async #write(path: string, bytes: Uint8Array): Promise<void> {
     const { disk } = this.#options;
     const temporary = `${path}.tmp`;
-    disk.makeDirectory(directoryOf(path));
+    disk.makeDirectory(folderOf(path));
     const file = disk.open(temporary, "create");
     try {
       file.truncate(0);
@@ -150,7 +151,7 @@ export class ConfigFiles implements ConfigKeeper {
       file.close();
     }
     disk.rename(temporary, path);
-    await disk.syncDirectory(directoryOf(path));
+    await disk.syncDirectory(folderOf(path));
   }
 }
 
@@ -191,9 +192,4 @@ function withoutMark(bytes: Uint8Array): Uint8Array {
   return mark === null || mark.encoding === "utf-8"
     ? bytes.subarray(mark?.sizeBytes ?? 0)
     : encodeUtf8(decodeText(bytes));
-}
-
-function directoryOf(path: string): string {
-  const slash = path.lastIndexOf("/");
-  return slash <= 0 ? "/" : path.slice(0, slash);
 }

@@ -6,12 +6,12 @@
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { Disk, Host } from "../../platform/host/host.ts";
 import {
-  folderOf,
   makeDirectoryDurably,
   readWhole,
   replaceFile,
 } from "../../platform/host/replace_file.ts";
 import type { Folders } from "./recovery.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 const PREFIX = "diverged-";
 

@@ -31,6 +31,7 @@ import { SpaceReserve } from "./space_reserve.ts";
 import type { LoggedTxn } from "../tree/txn.ts";
 import { encodePayload, TxnLogFile } from "./txn_log.ts";
 import type { Applied, ZnodeTree } from "../tree/znode_tree.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 export interface StoreOptions {
   /** As ZooKeeper's `dataLogDir`; the data directory if omitted. */
@@ -139,7 +140,7 @@ export class ZnodeStore {
         // Sync the parent directories first: a snapshot implies that all this is done.
         const parents = [directory, logDirectory, ...made].flatMap((path) => [
           path,
-          parentDirectory(path),
+          folderOf(path),
         ]);
         await Promise.all(
           [...new Set(parents)].map((path) => disk.syncDirectory(path)),
@@ -385,7 +386,7 @@ export class ZnodeStore {
 
   /** Lists the folders of `setAside` that have not been removed. */
   setAsideHistories(): SetAsideHistory[] {
-    return listSetAside(this.#opened.host.disk, parentDirectory(this.files));
+    return listSetAside(this.#opened.host.disk, folderOf(this.files));
   }
 
   get #folders(): Folders {
@@ -531,14 +532,8 @@ function missingDirectories(disk: Disk, directory: string): string[] {
   const missing: string[] = [];
   for (
     let path = directory;
-    path !== parentDirectory(path) && disk.stat(path) === null;
-    path = parentDirectory(path)
+    path !== folderOf(path) && disk.stat(path) === null;
+    path = folderOf(path)
   ) missing.push(path);
   return missing;
-}
-
-function parentDirectory(path: string): string {
-  const slash = path.lastIndexOf("/");
-  if (slash === 0) return "/";
-  return slash < 0 ? "." : path.slice(0, slash);
 }

@@ -41,8 +41,8 @@ import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 import { KIB } from "../../platform/base/units.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
 import type { CleanOptions } from "./cleaner_run.ts";
-import { folderOf } from "../../platform/host/replace_file.ts";
 import { NoWorkSpaceError } from "./cleaned_segment.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 interface LogCleanerOptions {
   readonly host: Host;

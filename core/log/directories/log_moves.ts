@@ -23,6 +23,7 @@ import {
   type TopicPartition,
 } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
+import { withoutTrailingSlash } from "../../platform/host/paths.ts";
 
 interface LogMovesOptions {
   readonly host: Host;
@@ -82,7 +83,7 @@ export class LogMoves {
   move(partition: TopicPartition, path: string): void {
     const name = partitionName(partition.topic, partition.partition);
     const to = this.#options.directories.find((each) =>
-      each.path === path || each.path === path.replace(/\/+$/, "")
+      each.path === path || each.path === withoutTrailingSlash(path)
     );
     if (to === undefined) {
       throw new KafkaError(

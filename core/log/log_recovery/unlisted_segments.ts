@@ -7,9 +7,9 @@ import { syncedEndOffset } from "../manifest/find_gaps.ts";
 import type { Doubt } from "../manifest/log_integrity.ts";
 import type { ManifestEntry } from "../manifest/manifest_file.ts";
 import { strayName } from "../partition_files.ts";
-import { folderOf } from "../../platform/host/replace_file.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 /**
  * Moves unlisted segments to a `-stray` folder if they would hide records of an intact segment.

@@ -4,10 +4,7 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
 import { concatBytes } from "../../platform/base/bytes.ts";
-import {
-  folderOf,
-  writeFileUnsynced,
-} from "../../platform/host/replace_file.ts";
+import { writeFileUnsynced } from "../../platform/host/replace_file.ts";
 import {
   batchBaseOffset,
   batchSize,
@@ -28,6 +25,7 @@ import {
   parseSnapshotName,
   snapshotName,
 } from "./snapshot_file.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 const KAFKA_FILES = readTar(gunzipSync(Deno.readFileSync(
   new URL("../../../testdata/kraft/metadata-logs.tar.gz", import.meta.url),

@@ -58,6 +58,7 @@ import {
 } from "../segment/segment.ts";
 import { TIME_ENTRY_BYTES } from "../index/time_index.ts";
 import { decodeTransactionIndex } from "../index/transaction_index.ts";
+import { fileNameOf } from "../../platform/host/paths.ts";
 
 /** For magic 0 and 1, whose attributes are one byte. */
 const MESSAGE_ATTRIBUTES_POSITION = 17;
@@ -111,7 +112,7 @@ type Dumper = (
 ) => Iterable<DumpRow>;
 
 function dumperOf(path: string): Dumper | null {
-  const name = path.slice(path.lastIndexOf("/") + 1);
+  const name = fileNameOf(path);
   if (name === LEADER_EPOCH_CHECKPOINT) return dumpLeaderEpochs;
   if (name === PARTITION_METADATA) return dumpPartitionMetadata;
   if (name.endsWith("-checkpoint")) return dumpOffsetCheckpoint;
@@ -303,7 +304,7 @@ function* entries(
   },
 ): Iterable<DumpRow> {
   const baseOffset = parseFileOffset(
-    path.slice(path.lastIndexOf("/") + 1),
+    fileNameOf(path),
     suffix,
   )!;
   const bytes = readWhole(disk, path) ?? new Uint8Array(0);

@@ -9,7 +9,7 @@ import {
   HostError,
   type OpenMode,
 } from "../../platform/host/host.ts";
-import { folderOf } from "../../platform/host/replace_file.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 /** A file's content in the overlay. */
 class OverlayContent {

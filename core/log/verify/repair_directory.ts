@@ -21,7 +21,7 @@ import { CorruptFileError } from "../corrupt_file_error.ts";
 import { finalSync } from "../../platform/host/final_sync.ts";
 import { forgetKernelLife } from "../log_recovery/boot_id.ts";
 import { rebuildPartition } from "./rebuild_partition.ts";
-import { folderOf, replaceFile } from "../../platform/host/replace_file.ts";
+import { replaceFile } from "../../platform/host/replace_file.ts";
 import { parseFileOffset } from "../partition_files.ts";
 import { LOG_SUFFIX, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 import { sweepFolder } from "../log_recovery/sweep_folder.ts";
@@ -32,6 +32,7 @@ import {
   verifyDirectory,
 } from "./verify_directory.ts";
 import { MARKED_KINDS } from "../manifest/manifest_file.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 interface RepairOptions {
   /** Folders of partitions; all if omitted, and then the directory's own files too. */

@@ -14,6 +14,7 @@ import {
 } from "../../platform/host/host.ts";
 import type { DirectoryWriter } from "./directory_writer.ts";
 import type { FileNode } from "./file_nodes.ts";
+import { isWithin } from "../../platform/host/paths.ts";
 
 /** Where a path is on the disk now. */
 type Location =
@@ -189,10 +190,4 @@ export function notFound(action: string, path: string): HostError {
     "notFound",
     `Cannot ${action} "${path}": no such file or directory`,
   );
-}
-
-/** Whether a path is a folder's own, or below it. */
-export function isWithin(path: string, folder: string): boolean {
-  return path.startsWith(folder) &&
-    (path.length === folder.length || path[folder.length] === "/");
 }

@@ -1,8 +1,8 @@
 // The queued calls of a log directory that add, rename or remove a name. They are indexed by
 // folder and name, so that a look-up costs the same however far the disk is behind.
 
-import { folderOf } from "../../platform/host/replace_file.ts";
 import type { QueuedCall } from "./queued_call.ts";
+import { fileNameOf, folderOf } from "../../platform/host/paths.ts";
 
 export interface NameChange {
   readonly queued: QueuedCall;
@@ -34,18 +34,18 @@ export class NameChanges {
     for (const path of pathsOf(queued)) {
       const names = this.#byFolder.get(folderOf(path)) ??
         new Map<string, NameChange[]>();
-      const changes = names.get(nameOf(path)) ?? [];
+      const changes = names.get(fileNameOf(path)) ?? [];
       changes.push(change);
-      this.#byFolder.set(folderOf(path), names.set(nameOf(path), changes));
+      this.#byFolder.set(folderOf(path), names.set(fileNameOf(path), changes));
     }
   }
 
   removeOldest(): void {
     for (const path of pathsOf(this.oldest!)) {
       const names = this.#byFolder.get(folderOf(path))!;
-      const changes = names.get(nameOf(path))!;
+      const changes = names.get(fileNameOf(path))!;
       changes.shift();
-      if (changes.length === 0) names.delete(nameOf(path));
+      if (changes.length === 0) names.delete(fileNameOf(path));
       if (names.size === 0) this.#byFolder.delete(folderOf(path));
     }
     this.#byNumber.delete(this.#nextNumber - this.count);
@@ -67,7 +67,7 @@ export class NameChanges {
   lastAffecting(path: string, before: number): NameChange | undefined {
     if (this.count === 0) return undefined;
     const folder = folderOf(path);
-    const own = this.#byFolder.get(folder)?.get(nameOf(path))
+    const own = this.#byFolder.get(folder)?.get(fileNameOf(path))
       ?.findLast(({ number }) => number < before);
     if (folder === path) return own;
     const above = this.lastAffecting(folder, before);
@@ -77,8 +77,4 @@ export class NameChanges {
 
 function pathsOf({ call }: QueuedCall): string[] {
   return call.kind === "rename" ? [call.path, call.to] : [call.path];
-}
-
-function nameOf(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1);
 }

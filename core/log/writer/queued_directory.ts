@@ -14,12 +14,12 @@ import {
   isFileNotFound,
   type OpenMode,
 } from "../../platform/host/host.ts";
-import { folderOf } from "../../platform/host/replace_file.ts";
 import { changesBefore, DirectoryView, notFound } from "./directory_view.ts";
 import { DirectoryWriter } from "./directory_writer.ts";
 import { QueuedCall } from "./queued_call.ts";
 import { FileNode } from "./file_nodes.ts";
 import { type FileContext, QueuedFile } from "./queued_file.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 /** Limited, because on a full disk the queue waits for the space that an unlink frees. */
 const CLOSE_WAIT_MS = 100;

@@ -10,9 +10,9 @@ import type {
   Host,
   OpenMode,
 } from "../../platform/host/host.ts";
-import { isWithin } from "./directory_view.ts";
 import type { DirectoryWriter } from "./directory_writer.ts";
 import { QueuedDirectory } from "./queued_directory.ts";
+import { isWithin } from "../../platform/host/paths.ts";
 
 /** The host with a `QueuedDisk` for these log directories; the same host if it has one. */
 export function withDiskWriters<H extends Host>(

@@ -16,6 +16,7 @@
 import { decodeUtf8Lossy } from "../base/bytes.ts";
 import { ConfigError } from "./config_error.ts";
 import { parseProperties, type Properties } from "./properties.ts";
+import { withSlashes } from "../host/paths.ts";
 
 /** The sources that providers read. */
 export interface Provisions {
@@ -158,8 +159,10 @@ function asEscapes(bytes: Uint8Array): Uint8Array {
 }
 
 function isWithin(path: string, folder: string): boolean {
-  return !path.split("/").includes("..") &&
-    `${path}/`.startsWith(folder.replace(/\/*$/, "/"));
+  return !withSlashes(path).split("/").includes("..") &&
+    `${withSlashes(path)}/`.startsWith(
+      withSlashes(folder).replace(/\/*$/, "/"),
+    );
 }
 
 function itemsOf(list = ""): string[] {

@@ -3,6 +3,7 @@
 
 import { type Disk, type File, HostError } from "./host.ts";
 import { finalSync } from "./final_sync.ts";
+import { folderOf } from "./paths.ts";
 
 /** At the end of a file's name while it is being written. */
 export const TEMPORARY_SUFFIX = ".tmp";
@@ -82,17 +83,11 @@ export async function makeDirectoryDurably(
   const made: string[] = [];
   for (
     let missing = path;
-    disk.stat(missing) === null;
+    missing !== folderOf(missing) && disk.stat(missing) === null;
     missing = folderOf(missing)
   ) made.push(missing);
   disk.makeDirectory(path);
   for (const each of made.reverse()) await disk.syncDirectory(folderOf(each));
-}
-
-/** The folder that a path is in. */
-export function folderOf(path: string): string {
-  const slash = path.lastIndexOf("/");
-  return slash === -1 ? "." : slash === 0 ? "/" : path.slice(0, slash);
 }
 
 /** A leftover file may belong to another user. A later write keeps the mode. */

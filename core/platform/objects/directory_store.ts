@@ -19,6 +19,7 @@ import {
   ObjectStoreError,
   type ObjectStoreErrorKind,
 } from "./object_store.ts";
+import { folderOf, withoutTrailingSlash, withSlashes } from "../host/paths.ts";
 
 /** Starts the name of a temporary file. No key contains it, so listings skip these files. */
 const TEMPORARY_PREFIX = "~";
@@ -37,15 +38,19 @@ export class DirectoryStore implements ObjectStore {
   constructor(host: Host, directory: string, { isPrivate = false } = {}) {
     this.#mode = isPrivate ? "secret" : "create";
     this.#host = host;
-    this.url = directory.replace(/(?<=.)\/+$/, "");
+    this.url = withoutTrailingSlash(withSlashes(directory));
   }
 
   put(key: string, bytes: Uint8Array): Promise<void> {
     return this.#run("write", key, async (path) => {
       const { disk } = this.#host;
-      const folder = parentOf(path);
+      const folder = folderOf(path);
       const created: string[] = [];
-      for (let up = folder; disk.stat(up) === null; up = parentOf(up)) {
+      for (
+        let up = folder;
+        up !== folderOf(up) && disk.stat(up) === null;
+        up = folderOf(up)
+      ) {
         created.push(up);
       }
       disk.makeDirectory(folder);
@@ -64,7 +69,7 @@ export class DirectoryStore implements ObjectStore {
         if (error instanceof HostError) this.#tryRemove(temporary);
         throw error;
       }
-      for (const changed of [folder, ...created.map(parentOf)]) {
+      for (const changed of [folder, ...created.map(folderOf)]) {
         await disk.syncDirectory(changed);
       }
     });
@@ -125,7 +130,7 @@ export class DirectoryStore implements ObjectStore {
       try {
         if (disk.stat(path)?.isDirectory !== false) return;
         await disk.unlink(path);
-        await disk.syncDirectory(parentOf(path));
+        await disk.syncDirectory(folderOf(path));
         this.#removeEmptyFolders(key);
       } catch (error) {
         // Another process deleted the object or its folder.
@@ -169,7 +174,7 @@ export class DirectoryStore implements ObjectStore {
   /** As in S3, a folder exists only while it has objects. */
   #removeEmptyFolders(key: string): void {
     const { disk, clock } = this.#host;
-    for (let up = parentOf(key); up !== "."; up = parentOf(up)) {
+    for (let up = folderOf(key); up !== "."; up = folderOf(up)) {
       const folder = `${this.url}/${up}`;
       const paths = this.#namesIn(folder).map((name) => `${folder}/${name}`);
       const isAbandoned = (path: string) =>
@@ -237,9 +242,4 @@ function kindOf({ kind }: HostError, action: string): ObjectStoreErrorKind {
   if (kind === "notFound" && action === "read") return "notFound";
   if (kind === "permission") return "denied";
   return kind === "noSpace" ? "full" : "unavailable";
-}
-
-function parentOf(path: string): string {
-  const slash = path.lastIndexOf("/");
-  return slash < 0 ? "." : path.slice(0, Math.max(slash, 1));
 }

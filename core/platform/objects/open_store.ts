@@ -3,6 +3,7 @@
 import type { Host } from "../host/host.ts";
 import { DirectoryStore } from "./directory_store.ts";
 import { type ObjectStore, ObjectStoreError } from "./object_store.ts";
+import { fromUrlPath } from "../host/paths.ts";
 
 interface StoreContext {
   readonly host: Host;
@@ -54,7 +55,7 @@ export async function openObjectStore(
   if (url.startsWith("file:///")) {
     return new DirectoryStore(
       context.host,
-      url.slice("file://".length),
+      fromUrlPath(url.slice("file://".length)),
       context,
     );
   }

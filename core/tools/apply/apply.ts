@@ -37,6 +37,7 @@ import { Effects, errorsOf } from "../change/effects.ts";
 import { isDenied } from "../inventory/read_errors.ts";
 import { stateTopics } from "./ownership.ts";
 import type { FactorChanges } from "./factor_changes.ts";
+import { besideFile } from "../../platform/host/paths.ts";
 
 type Environment = Pick<CommandContext, "host" | "process">;
 
@@ -410,9 +411,7 @@ function readPassword(
   { password }: UserDefinition,
 ): Secret {
   const { from, name, position } = password;
-  const path = name.startsWith("/")
-    ? name
-    : position.source.replace(/[^/]*$/, "") + name;
+  const path = besideFile(position.source, name);
   try {
     const text = from === "env"
       ? own.env(name)

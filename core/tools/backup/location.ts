@@ -10,6 +10,7 @@ import { openObjectStore } from "../../platform/objects/open_store.ts";
 import type { Job } from "./errors.ts";
 import { BackupKey } from "./format/encryption.ts";
 import { Repository } from "./format/repository.ts";
+import { resolvePath } from "../../platform/host/paths.ts";
 
 const RETRY_TIMEOUT_MS = 60_000;
 
@@ -41,9 +42,9 @@ export async function withLocation<T>(
     env: (name) => process.env(name),
     isPrivate: true,
   });
-  const absoluteUrl = /^(\/|s3:)/.test(store.url)
+  const absoluteUrl = store.url.startsWith("s3:")
     ? store.url
-    : `${process.workingDirectory}/${store.url}`;
+    : resolvePath(process.workingDirectory, store.url);
   speedUpCrc32c(processorCrc32c());
   // After an interrupt, a hanging store must not keep the command alive.
   let cancel = () => {};

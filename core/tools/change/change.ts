@@ -33,6 +33,7 @@ import {
 import { formatAddress } from "../../platform/rpc/client.ts";
 import { Effects } from "./effects.ts";
 import { checkUndoPath, writeUndoFile } from "./undo_file.ts";
+import { resolvePath } from "../../platform/host/paths.ts";
 
 /** The flag of every command that has an undo. */
 export const undoFlags = {
@@ -255,8 +256,7 @@ export function connectionOf(
       (usesEnvironment &&
         admin.cluster.settings.bootstrap.map(formatAddress).join()),
     profile: flags.profile,
-    "command-config": file === undefined || /^(\/|\w:)/.test(file)
-      ? file
-      : `${context.process.workingDirectory}/${file}`,
+    "command-config": file &&
+      resolvePath(context.process.workingDirectory, file),
   };
 }

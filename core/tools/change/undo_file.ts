@@ -1,11 +1,12 @@
 // The file of --undo-file.
 
-import { folderOf, readWhole } from "../../platform/host/replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { NOTHING_TO_UNDO } from "./undo.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 const EMPTY_SCRIPT_BYTES_MAX = 65_536;
 

@@ -4,6 +4,7 @@ import { run, type World } from "./run.ts";
 import type { CommandTable } from "./command.ts";
 import { ExitCode } from "./exit_code.ts";
 import { zookeeperScriptArgs } from "./zookeeper_scripts.ts";
+import { fileNameOf } from "../../platform/host/paths.ts";
 
 /** The release of Apache Kafka whose flags and output the scripts follow. */
 const KAFKA_VERSION = "4.4.0";
@@ -41,7 +42,7 @@ export async function runScript(
   world: World,
   scripts: CommandTable,
 ): Promise<number> {
-  const name = word.replace(/^.*\//, "").replace(/(\.sh)?$/, ".sh");
+  const name = fileNameOf(word).replace(/(\.sh)?$/, ".sh");
   if (name === "kafka-run-class.sh" && /^\w/.test(rest[0] ?? "")) {
     const script = SCRIPT_OF_CLASS.get(rest[0].split(".").at(-1)!);
     if (script !== undefined) {

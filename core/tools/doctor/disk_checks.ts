@@ -17,6 +17,7 @@ import {
   NotAvailableError,
   type Texts,
 } from "./examined_cluster.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 const DAYS = [1, 2, 3, 4, 5, 6, 7];
 const FREE_SHARE = 0.05;
@@ -59,9 +60,8 @@ export const diskCheck: Check = {
 
 /** A directory, or the ancestor in which it would be created. */
 export function nearestFolder(host: Host, path: string): string {
-  if (path === "." || host.disk.stat(path) !== null) return path;
-  const end = path.lastIndexOf("/");
-  return nearestFolder(host, end < 0 ? "." : path.slice(0, end) || "/");
+  if (path === folderOf(path) || host.disk.stat(path) !== null) return path;
+  return nearestFolder(host, folderOf(path));
 }
 
 async function growthOf(

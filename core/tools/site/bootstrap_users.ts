@@ -9,7 +9,6 @@ import {
   BOOTSTRAP_CHECKPOINT,
   readMetadataLog,
 } from "../../log/metadata_log/read_log.ts";
-import { folderOf } from "../../platform/host/replace_file.ts";
 import { encodeHex } from "../../platform/base/bytes.ts";
 import type { Secret } from "../../platform/config/secret.ts";
 import type { Host } from "../../platform/host/host.ts";
@@ -23,6 +22,7 @@ import type { CommandContext } from "../cli/command.ts";
 import type { ConnectionFlags } from "../cli/connection.ts";
 import { absolute } from "./certificate_authority.ts";
 import { SiteFolder } from "./site_folder.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 export const MECHANISM = "SCRAM-SHA-512";
 /** The nodes use one user at a time, so that the other's password can change. */

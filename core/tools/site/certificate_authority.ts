@@ -10,6 +10,7 @@ import {
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
+import { resolveFolder } from "../../platform/host/paths.ts";
 
 export const AUTHORITY_DAYS = 3650;
 
@@ -34,10 +35,7 @@ export function validity(
 }
 
 export function absolute(context: CommandContext, path: string): string {
-  const whole = path.startsWith("/")
-    ? path
-    : `${context.process.workingDirectory}/${path.replace(/^(\.\/+)+/, "")}`;
-  return whole.replace(/(?<=.)\/+$/, "");
+  return resolveFolder(context.process.workingDirectory, path);
 }
 
 /** The CA in a directory; `null` if there is none. */

@@ -6,7 +6,6 @@
 //   DIR/nodes/HOST/   everything that one node needs
 
 import {
-  folderOf,
   makeDirectoryDurably,
   replaceFile,
 } from "../../platform/host/replace_file.ts";
@@ -31,6 +30,7 @@ import {
   readAuthority,
   validity,
 } from "./certificate_authority.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 /** X.509 limits the length of a common name. */
 const COMMON_NAME_MAX = 64;

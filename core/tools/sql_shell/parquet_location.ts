@@ -6,6 +6,7 @@ import { openObjectStore } from "../../platform/objects/open_store.ts";
 import type { ByteSource } from "../../processing/sql/parquet/leaf.ts";
 import { SqlError } from "../../processing/sql/sql_error.ts";
 import type { CommandContext } from "../cli/command.ts";
+import { withSlashes } from "../../platform/host/paths.ts";
 
 export const PARQUET_FILE = /\.(parquet|parq)$/i;
 
@@ -65,7 +66,10 @@ export async function findParquetFiles(
     : null;
   const close = () => bucket?.store.close();
   try {
-    const pattern = (bucket?.key ?? path).replace(/(?<=.)\/+$/, "");
+    const pattern = (bucket?.key ?? withSlashes(path)).replace(
+      /(?<=.)\/+$/,
+      "",
+    );
     const star = pattern.indexOf("*");
     const root = star < 0
       ? pattern

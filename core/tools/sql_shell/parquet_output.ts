@@ -8,6 +8,7 @@ import type { Field, Row } from "../../processing/values/sql_type.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import { openBucket, PARQUET_FILE } from "./parquet_location.ts";
+import { folderOf } from "../../platform/host/paths.ts";
 
 /** An object is written in one request, so it is held in memory. */
 const PART_BYTES = 16 * MIB;
@@ -170,9 +171,7 @@ function fileSink(
   { host: { disk, random } }: CommandContext,
   to: string,
 ): Sink {
-  const folder = PARQUET_FILE.test(to)
-    ? to.slice(0, to.lastIndexOf("/") + 1) || "."
-    : to;
+  const folder = PARQUET_FILE.test(to) ? folderOf(to) : to;
   const temporary = `${folder}/.kq-${
     Math.floor(random() * 2 ** 32).toString(16)
   }.tmp`;

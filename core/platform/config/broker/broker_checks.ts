@@ -10,6 +10,7 @@ import { kraftSettings } from "./kraft_settings.ts";
 import { brokerListeners, isDedicatedController } from "./listeners.ts";
 import { baseKey } from "./listener_keys.ts";
 import { effectiveGroupConfig, STREAMS_LIMITS } from "../group/group_config.ts";
+import { normalPath } from "../../host/paths.ts";
 
 /** The data directories of a broker, in order. */
 export function dataDirectories(config: BrokerConfig): string[] {
@@ -110,17 +111,6 @@ function checkDirectories(directories: readonly string[]): void {
     }
     seen.push(path);
   }
-}
-
-/** Enough to see that `./a/` and `a` are one directory; links are not followed. */
-export function normalPath(path: string): string {
-  const parts: string[] = [];
-  for (const part of path.split("/")) {
-    if (part === "" || part === ".") continue;
-    if (part === ".." && parts.length > 0 && parts.at(-1) !== "..") parts.pop();
-    else parts.push(part);
-  }
-  return (path.startsWith("/") ? "/" : "") + parts.join("/");
 }
 
 function checkListeners(config: BrokerConfig): void {

@@ -1,7 +1,8 @@
 // `cordoned.log.dirs`: the log directories that get no new replicas (KIP-1066).
 
-import { dataDirectories, normalPath } from "./broker_checks.ts";
+import { dataDirectories } from "./broker_checks.ts";
 import type { BrokerConfig } from "./broker_config.ts";
+import { normalPath } from "../../host/paths.ts";
 
 export const CORDONED_KEY = "cordoned.log.dirs";
 

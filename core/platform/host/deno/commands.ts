@@ -3,11 +3,12 @@
 import { restoreCallerEnv } from "./caller_env.ts";
 import type { ChildProcess, Job, JobStarter } from "../host.ts";
 import { hostError } from "./error.ts";
+import { withSlashes } from "../paths.ts";
 
 /** Creates a directory that only this user can read. */
 export function makeTempDirectory(prefix: string): string {
   try {
-    return Deno.makeTempDirSync({ prefix });
+    return withSlashes(Deno.makeTempDirSync({ prefix }));
   } catch (error) {
     throw hostError("create a temporary directory", error);
   }

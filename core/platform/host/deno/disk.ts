@@ -29,6 +29,7 @@ import {
   HostError,
   type OpenMode,
 } from "../host.ts";
+import { isAbsolutePath, resolvePath } from "../paths.ts";
 
 /** On Linux this file has a random id that lasts until the next boot; other systems lack it. */
 const BOOT_ID_PATH = "/proc/sys/kernel/random/boot_id";
@@ -319,9 +320,9 @@ export class DenoDisk implements Disk {
   }
 
   absolutePath(path: string): string {
-    if (path.startsWith("/")) return path;
+    if (isAbsolutePath(path)) return path;
     try {
-      return `${Deno.cwd().replace(/\/$/, "")}/${path}`;
+      return resolvePath(Deno.cwd(), path);
     } catch {
       // The working directory has been deleted.
       return path;

@@ -14,6 +14,7 @@ import {
 } from "../host.ts";
 import { watchStalls } from "./stalls.ts";
 import { addSignalListener, deliverPendingSignals } from "./signals.ts";
+import { withSlashes } from "../paths.ts";
 
 const STDOUT_FD = 1;
 
@@ -50,7 +51,7 @@ class DenoProcess implements Process {
   }
 
   get workingDirectory(): string {
-    return Deno.cwd();
+    return withSlashes(Deno.cwd());
   }
 
   get stdinIsTerminal(): boolean {

@@ -12,6 +12,7 @@ import { MIB } from "../../base/units.ts";
 import { httpClient } from "../../http/http_client.ts";
 import type { AskHttp } from "../../host/http.ts";
 import { proxyFor } from "../../http/proxy.ts";
+import { fromUrlPath } from "../../host/paths.ts";
 
 const DOCUMENT_MAX_BYTES = MIB;
 const REASON_SHOWN_MAX = 300;
@@ -56,7 +57,7 @@ export function documentAt(
     });
   }
   if (url.protocol === "file:") {
-    const path = decodeURIComponent(url.pathname);
+    const path = fromUrlPath(decodeURIComponent(url.pathname));
     // In a promise, so that a missing file is reported like any other failure.
     return () => Promise.resolve().then(() => host.readFile(path));
   }

@@ -4,6 +4,7 @@ import { likelyName } from "../likely_name.ts";
 import { SqlError } from "../sql_error.ts";
 import { shortName } from "../text/format.ts";
 import type { Expression } from "../text/syntax.ts";
+import { withSlashes } from "../../../platform/host/paths.ts";
 
 export interface NamedColumn {
   readonly name: string;
@@ -87,7 +88,7 @@ export function findColumn(
 
 /** A file without an alias can also be named by its base name: `orders` for 'data/orders.csv'. */
 export function isAlias(alias: string, name: string): boolean {
-  const base = /([^/.]+)\.[^/]*$/.exec(alias)?.[1] ?? alias;
+  const base = /([^/.]+)\.[^/]*$/.exec(withSlashes(alias))?.[1] ?? alias;
   return alias === name ||
     !alias.startsWith("(") && base.toUpperCase() === name.toUpperCase();
 }

@@ -31,6 +31,11 @@ import {
   textRows,
 } from "./text_rows.ts";
 import { Witnesses } from "./witnesses.ts";
+import {
+  fileNameOf,
+  folderOf,
+  withoutTrailingSlash,
+} from "../../../platform/host/paths.ts";
 
 interface FileStream {
   readonly source: Source;
@@ -66,10 +71,9 @@ export function openFile(
 ): FileStream {
   const info = disk.stat(path);
   if (info === null) {
-    const slash = path.lastIndexOf("/");
-    const folder = slash < 0 ? "." : path.slice(0, slash);
+    const folder = folderOf(path);
     const names = disk.stat(folder)?.isDirectory ? disk.list(folder) : [];
-    const near = likelyName(path.slice(slash + 1), names);
+    const near = likelyName(fileNameOf(path), names);
     throw new SqlError(`there is no file ${path}${near}`, at);
   }
   if (info.isDirectory || path.endsWith(".log")) {
@@ -184,7 +188,7 @@ function logStream(
   at: number,
   inference: Inference,
 ): FileStream {
-  const folder = path.replace(/\/+$/, "");
+  const folder = withoutTrailingSlash(path);
   const files = isFolder
     ? disk.list(folder).filter((name) => name.endsWith(".log"))
       .map((name) => `${folder}/${name}`)

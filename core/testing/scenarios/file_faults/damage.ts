@@ -6,9 +6,9 @@ import {
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
 import { batchesIn } from "../../../platform/record/record_stream.ts";
-import { folderOf } from "../../../platform/host/replace_file.ts";
 import type { Volume } from "../../fixtures/kraft_world.ts";
 import { check } from "../scenario.ts";
+import { folderOf } from "../../../platform/host/paths.ts";
 
 /** Returns a file's new content. It may change its argument. */
 type Edit = (bytes: Uint8Array) => Uint8Array;

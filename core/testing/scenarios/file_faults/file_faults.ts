@@ -8,7 +8,6 @@
 
 import { isCorruption } from "../../../log/corrupt_file_error.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
-import { folderOf } from "../../../platform/host/replace_file.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { clusterHealth } from "../../../tools/health/cluster_health.ts";
 import { committedValues, type Values } from "../nodes/committed_values.ts";
@@ -21,6 +20,7 @@ import {
   UNREPLICATED,
 } from "./aged_cluster.ts";
 import { type Changes, changesOf, damagesOf, kindOf } from "./damage.ts";
+import { folderOf } from "../../../platform/host/paths.ts";
 
 const PEERS = [2, 3];
 const META_PROPERTIES = "/data/meta.properties";

@@ -4,10 +4,7 @@ import { deepEqual, equal, fail, ok } from "node:assert/strict";
 import { commands } from "../../../../commands/mod.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { type Host, sleep } from "../../../platform/host/host.ts";
-import {
-  folderOf,
-  writeFileUnsynced,
-} from "../../../platform/host/replace_file.ts";
+import { writeFileUnsynced } from "../../../platform/host/replace_file.ts";
 import { splitLine } from "../../../tools/cli/args/completion_shells.ts";
 import { run } from "../../../tools/cli/run.ts";
 import { FakeProcess } from "../../fakes/fake_process.ts";
@@ -17,6 +14,7 @@ import {
 } from "../../fixtures/command_world.ts";
 import type { Machines, Server } from "./machines.ts";
 import { SimMachines } from "./sim_machines.ts";
+import { folderOf } from "../../../platform/host/paths.ts";
 
 export const THREE: readonly number[] = [1, 2, 3];
 const WAIT_MS = 90_000;

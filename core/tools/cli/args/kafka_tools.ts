@@ -1,6 +1,8 @@
 // Maps the tools of Apache Kafka and ZooKeeper, rpk and kcl to kq commands, for users who
 // type a tool's name or spelling, or select an action with a flag.
 
+import { fileNameOf } from "../../../platform/host/paths.ts";
+
 /** Commands by the name of the tool, without `.sh` or `.bat`. */
 const TOOLS: { readonly [tool: string]: string } = {
   "kafka-acls": "acl",
@@ -118,7 +120,7 @@ export function commandOfTool(argv: readonly string[]): string | null {
     Object.hasOwn(SPELLINGS, each)
   );
   if (words !== undefined) return SPELLINGS[words];
-  const tool = argv[0].replace(/^.*\//, "").replace(/\.(sh|bat)$/, "");
+  const tool = fileNameOf(argv[0]).replace(/\.(sh|bat)$/, "");
   const known = [
     tool,
     `kafka-${tool}`,

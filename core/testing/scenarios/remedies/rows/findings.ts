@@ -3,9 +3,9 @@
 import { equal, match } from "node:assert/strict";
 import { createShareConsumer } from "../../../../client/share/share_consumer.ts";
 import { DAY_MS, MINUTE_MS } from "../../../../platform/base/units.ts";
-import { folderOf } from "../../../../platform/host/replace_file.ts";
 import type { Remedy } from "../remedy.ts";
 import { type Site, THREE } from "../site.ts";
+import { folderOf } from "../../../../platform/host/paths.ts";
 
 const DEAD_LETTERS =
   "config set group mailers errors.deadletterqueue.topic.name=dlq.orders";
