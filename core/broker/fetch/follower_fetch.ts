@@ -71,11 +71,18 @@ interface Found {
 
 /** Handles a follower's fetch. */
 export function respondToFollower(
-  follower: FollowerId,
+  { brokerId, brokerEpoch }: FollowerId,
   request: FetchRequest,
   context: HandlerContext<Uses>,
 ): Response | Promise<Response> {
-  const { followerReads } = context.broker;
+  const { followerReads, cluster } = context.broker;
+  // Older followers send no broker epoch. Their offsets count for the registration that they have now.
+  const follower: FollowerId = {
+    brokerId,
+    brokerEpoch: brokerEpoch >= 0
+      ? brokerEpoch
+      : cluster.image.brokers.get(brokerId)?.epoch ?? -1,
+  };
   const open = followerReads.open(follower, request, context.apiVersion);
   return typeof open === "number"
     ? { errorCode: open, responses: [] }
@@ -272,6 +279,9 @@ class FollowerFetch {
         this.#context.broker,
         `read ${topicKey}-${index} for broker ${this.#follower.brokerId}`,
       );
+      if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+        partition.leaderState?.discardProgress(this.#follower.brokerId);
+      }
       return rejected(followed, errorCode);
     }
   }

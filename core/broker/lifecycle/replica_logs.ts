@@ -55,6 +55,8 @@ export class ReplicaLogs {
   readonly #failed = new Set<string>();
   /** Leader epochs in which the controller has deleted this broker's replica. */
   readonly #deletedIn = new Map<Partition, number>();
+  /** The end offsets of replaced logs, by partition name, until the new replica is in the ISR. */
+  readonly #replacedEnds = new Map<string, number>();
 
   /** @param retry Requests every partition's log again. */
   constructor(options: ReplicaLogsOptions, retry: () => void) {
@@ -71,6 +73,7 @@ export class ReplicaLogs {
     const name = partitionName(partition.topic, partition.partition);
     this.#deletedIn.delete(partition);
     this.#failed.delete(name);
+    this.#replacedEnds.delete(name);
     this.#options.partitions.rebuilding.delete(name);
   }
 
@@ -99,6 +102,7 @@ export class ReplicaLogs {
     const isInSync = log !== null && image.isr.includes(brokerId);
     if (isInSync || !image.replicas.includes(brokerId)) {
       partitions.rebuilding.delete(name);
+      this.#replacedEnds.delete(name);
     }
     // A failure is reported until the controller acts: it may not know a new partition's state yet.
     const isReportDue = log === null
@@ -115,6 +119,7 @@ export class ReplicaLogs {
     isStarting: boolean,
   ): PartitionLog | null {
     const { cluster, logDirs, logger } = this.#options;
+    this.#withholdIfJoinedEarly(topic, image);
     this.#replaceDamaged(topic, image);
     const existing = logDirs.log(topic.name, image.index);
     const isOfAnother = existing !== undefined && existing.topicId !== null &&
@@ -168,6 +173,31 @@ export class ReplicaLogs {
     }
   }
 
+  /**
+   * A rebuild keeps the broker epoch, so the controller accepts an ISR proposal that was made for
+   * the replaced log. The new log then goes offline, which removes it in a new leader epoch.
+   */
+  #withholdIfJoinedEarly(
+    { name }: TopicImage,
+    { index, isr }: PartitionImage,
+  ): void {
+    const { cluster, logDirs, partitions, logger } = this.#options;
+    // An unclean election may choose an incomplete replica, which is then the only member.
+    if (isr.length < 2 || !isr.includes(cluster.brokerId)) return;
+    const log = logDirs.log(name, index);
+    const replacedEnd = log && this.#replacedEnds.get(log.name);
+    if (log === undefined || replacedEnd === undefined) return;
+    const requiredEnd = partitions.find(name, index)?.leaderHighWatermark ??
+      replacedEnd;
+    if (log.logEndOffset >= requiredEnd) return;
+    logger(
+      `${log.name} was added to the ISR during its rebuild, at offset ${log.logEndOffset} of ${requiredEnd}. ` +
+        "It leaves the ISR, and the rebuild starts again",
+    );
+    logDirs.withhold(log);
+    this.#notifyController();
+  }
+
   /** Sets a damaged or withheld log aside, once another broker leads and this one cannot be elected. */
   #replaceDamaged({ name, topicId }: TopicImage, image: PartitionImage): void {
     const { cluster, logDirs, logger } = this.#options;
@@ -191,6 +221,7 @@ export class ReplicaLogs {
       return;
     }
     try {
+      this.#replacedEnds.set(damaged.name, damaged.logEndOffset);
       const path = logDirs.setAside(damaged);
       logger(
         `${damaged.name} is replicated from broker ${image.leader}; the ` +

@@ -41,6 +41,8 @@ export interface LeaderContext extends DiskContext {
   readonly monotonicMs: () => number;
   /** `replica.lag.time.max.ms`. */
   readonly lagMaxMs: () => number;
+  /** The epoch of a broker's registration; -1 if it has none. */
+  readonly brokerEpochOf: (brokerId: number) => number;
   /** Whether a registered broker has stopped responding to heartbeats, or cannot reach this one. */
   readonly isSilent: (brokerId: number) => boolean;
   /** Whether a broker has not responded to this one since it registered. */
@@ -124,6 +126,7 @@ export class Partition {
   #leadershipId = 0;
   #leadershipStart = { leaderEpoch: -1, offset: 0 };
   #isCompared = false;
+  #leaderHighWatermark: number | null = null;
   /** An ISR member may become leader at any time, so other brokers must be able to reach it. */
   readonly #joinRules = {
     isLive: (id: number) =>
@@ -197,7 +200,10 @@ export class Partition {
         (!isNews || state.isr.includes(this.#brokerId))) ||
       (log !== null && log.logStartOffset === log.logEndOffset);
     if (log !== this.#log || !this.isLeader) this.#leaderState = null;
-    if (log !== this.#log) this.acks.logReplaced(log?.logEndOffset ?? 0);
+    if (log !== this.#log) {
+      this.acks.logReplaced(log?.logEndOffset ?? 0);
+      this.#leaderHighWatermark = null;
+    }
     this.#log = log;
     if (log !== null) {
       log.leaderClock = this.isLeader ? null : this.#leaderWallMs;
@@ -512,6 +518,7 @@ export class Partition {
    */
   followerFetched(fetch: FollowerFetch, epoch: number): void {
     const log = this.leaderLog(-1);
+    if (this.#hasRestarted(fetch)) return;
     const leaderState = this.#leaderState;
     const nowMs = this.#context.monotonicMs();
     if (leaderState?.fetched(fetch, log.writtenEndOffset, nowMs) !== true) {
@@ -523,7 +530,13 @@ export class Partition {
     }
     this.#advanceHighWatermark(log);
     this.deleters.wake();
-    const { brokerId } = fetch;
+    const { brokerId, endOffset } = fetch;
+    // An ISR member that has lost committed records must leave before it can be elected.
+    if (
+      endOffset < log.highWatermark && this.#leadership.isr.includes(brokerId)
+    ) {
+      return this.maybeShrinkIsr();
+    }
     this.#proposeIsr(
       leaderState.proposeExpand(
         brokerId,
@@ -531,6 +544,11 @@ export class Partition {
         this.#joinRules,
       ),
     );
+  }
+
+  /** Whether a follower has registered again since it sent a fetch. */
+  #hasRestarted({ brokerId, brokerEpoch }: FollowerFetch): boolean {
+    return brokerEpoch < this.#context.brokerEpochOf(brokerId);
   }
 
   /**
@@ -582,6 +600,9 @@ export class Partition {
   /** The set of live brokers has changed: no request waits for an offline one. */
   brokersChanged(): void {
     if (this.#leaderState !== null && this.#log !== null) {
+      for (const [id, follower] of this.#leaderState.followers) {
+        if (this.#hasRestarted(follower)) this.#leaderState.discardProgress(id);
+      }
       this.#advanceHighWatermark(this.#log);
     }
     this.maybeExpandIsr();
@@ -729,9 +750,15 @@ export class Partition {
     this.#wakeAll();
   }
 
+  /** The high watermark that a leader last sent for the current log; `null` if none has. */
+  get leaderHighWatermark(): number | null {
+    return this.#leaderHighWatermark;
+  }
+
   /** Adopts the leader's high watermark, as a follower. */
   followHighWatermark(endOffset: number): void {
     if (this.#log === null || this.#leaderState !== null) return;
+    this.#leaderHighWatermark = endOffset;
     const offset = Math.min(endOffset, this.#log.writtenEndOffset);
     if (offset <= this.#log.highWatermark) return;
     this.#log.highWatermark = offset;

@@ -58,6 +58,17 @@ Deno.test("the controller's response applies only if no newer state is known (KA
     deepStrictEqual(partition.leadership.isr, [1, 2, 3]);
   }));
 
+Deno.test("an ISR member whose offset falls below the high watermark is removed at once", () =>
+  withPartition((scene) => {
+    const { partition, log, proposals } = scene;
+    partition.update(LEADING, log);
+    append(scene, "a", "b");
+    fetched(scene, 2, 2);
+    deepStrictEqual(proposals, []);
+    fetched(scene, 2, 0);
+    deepStrictEqual(proposals, [[1]]);
+  }));
+
 const READ = {
   apiVersion: 17,
   maxBytes: 100,

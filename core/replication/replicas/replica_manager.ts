@@ -181,6 +181,8 @@ export class ReplicaManager {
       isUnreached: (brokerId) => heartbeats.isUnreached(brokerId),
       monotonicMs: () => host.clock.monotonicMs(),
       lagMaxMs: () => config()["replica.lag.time.max.ms"],
+      brokerEpochOf: (brokerId) =>
+        cluster.image.brokers.get(brokerId)?.epoch ?? -1,
       isLive: (brokerId) =>
         cluster.image.brokers.has(brokerId) && !heartbeats.isCut(brokerId),
       isSilent: (brokerId) => heartbeats.isCut(brokerId),

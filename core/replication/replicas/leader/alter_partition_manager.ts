@@ -93,11 +93,9 @@ export class AlterPartitionManager {
   async #send(
     batch: readonly (readonly [Partition, readonly number[]])[],
   ): Promise<void> {
-    const proposals = batch.map(([partition, isr]) =>
-      proposalOf(partition, isr)
-    );
-    const growths = batch.map(([{ leadership }, isr]) =>
-      isr.length - leadership.isr.length
+    const proposals = batch.map(([partition]) => proposalOf(partition));
+    const growths = batch.map(([{ leadership }], index) =>
+      proposals[index].isr.length - leadership.isr.length
     );
     const previous = batch.map(([{ leadership }]) => leadership.isr);
     let outcomes: readonly IsrOutcome[];
@@ -118,7 +116,11 @@ export class AlterPartitionManager {
       if (partition.leaderState?.proposed !== isr) continue;
       const { errorCode, stored } = outcomes[index] ??
         { errorCode: ErrorCode.NOT_CONTROLLER, stored: null };
-      if (stored !== null) {
+      // Without its joining follower, a proposal changes nothing, and ends like a rejected one.
+      if (
+        stored !== null &&
+        stored.partitionEpoch > proposals[index].partitionEpoch
+      ) {
         partition.isrConfirmed({
           leaderEpoch: stored.state.leaderEpoch,
           partitionEpoch: stored.partitionEpoch,
@@ -208,7 +210,6 @@ export class AlterPartitionManager {
 
 function proposalOf(
   partition: Partition,
-  isr: readonly number[],
 ): IsrProposal {
   const { leaderEpoch, partitionEpoch } = partition.leadership;
   return {
@@ -216,10 +217,6 @@ function proposalOf(
     index: partition.partition,
     leaderEpoch,
     partitionEpoch,
-    isr: isr.map((brokerId) => ({
-      brokerId,
-      brokerEpoch:
-        partition.leaderState?.followers.get(brokerId)?.brokerEpoch ?? -1,
-    })),
+    isr: partition.leaderState!.proposedMembers(),
   };
 }

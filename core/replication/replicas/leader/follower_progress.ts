@@ -5,7 +5,7 @@
 //
 // Source: Kafka documentation, "Replication"; KIP-16, KIP-903.
 
-/** The follower has not fetched in this leader epoch. */
+/** The follower has not fetched in this leader epoch, or its progress was discarded. */
 export const UNKNOWN_END = -1;
 
 /** One follower. */
@@ -55,12 +55,20 @@ export function newProgress(
   };
 }
 
+/** Whether a fetch shows that the follower may no longer have the records that it reported. */
+export function contradicts(fetch: FollowerFetch, progress: Progress): boolean {
+  return fetch.brokerEpoch !== progress.brokerEpoch ||
+    fetch.endOffset < progress.endOffset;
+}
+
 /** Records a fetch. @param leaderEnd The leader's current log end offset. */
 export function noteFetch(
   progress: Progress,
   fetch: FollowerFetch,
   { leaderEnd, nowMs }: { readonly leaderEnd: number; readonly nowMs: number },
 ): void {
+  // A follower that has left the ISR must catch up again before any write waits for it.
+  if (progress.hasLeftIsr) progress.caughtUpMs = progress.fetchedMs = -Infinity;
   if (fetch.endOffset >= leaderEnd) {
     progress.caughtUpMs = Math.max(progress.caughtUpMs, nowMs);
   } else if (fetch.endOffset >= progress.leaderEndThen) {

@@ -10,15 +10,21 @@
 // high watermark at once; one that it removes counts until the change is confirmed. So
 // whatever the controller decides, every acknowledged record is on every replica that
 // may lead next.
+//
+// A replica joins only on its own evidence: an offset, together with the broker epoch of
+// the fetch that reported it. The controller rejects the proposal if that epoch has ended.
 
 import { assert } from "../../../platform/base/assert.ts";
+import type { IsrMember } from "../../controller/isr/decide_isr_change.ts";
 import { mayJoin, shrunkIsr } from "./isr.ts";
 import { decideHighWatermark } from "./high_watermark.ts";
 import {
+  contradicts,
   type FollowerFetch,
   newProgress,
   noteFetch,
   type Progress,
+  UNKNOWN_END,
 } from "./follower_progress.ts";
 
 /** The controller's state of a partition, as far as its leader needs it. */
@@ -59,6 +65,7 @@ export class LeaderState {
   readonly #followers = new Map<number, Progress>();
   #state: IsrState;
   #proposed: readonly number[] | null = null;
+  #proposedMembers: readonly IsrMember[] = [];
 
   constructor(
     { brokerId, state, epochStartOffset, nowMs, former = null }:
@@ -100,6 +107,16 @@ export class LeaderState {
     return this.#proposed;
   }
 
+  /**
+   * What to send for the proposal, with the broker epochs from when it was made. A joining
+   * follower whose progress was discarded is left out. It stays in `proposed`, because an
+   * earlier request may have reached the controller.
+   */
+  proposedMembers(): readonly IsrMember[] {
+    assert(this.#proposed !== null, "Only a pending proposal is sent");
+    return this.#proposedMembers;
+  }
+
   /** Applies a newer state of the same leader epoch; an older one changes nothing. */
   update(state: IsrState, nowMs: number): void {
     assert(
@@ -136,8 +153,23 @@ export class LeaderState {
   fetched(fetch: FollowerFetch, leaderEnd: number, nowMs: number): boolean {
     const follower = this.#followers.get(fetch.brokerId);
     if (follower === undefined) return false;
+    if (contradicts(fetch, follower)) this.discardProgress(fetch.brokerId);
     noteFetch(follower, fetch, { leaderEnd, nowMs });
     return true;
+  }
+
+  /** Forgets what a follower has reported, because it has restarted or its log has shrunk. */
+  discardProgress(brokerId: number): void {
+    const follower = this.#followers.get(brokerId);
+    if (follower === undefined || follower.endOffset === UNKNOWN_END) return;
+    Object.assign(
+      follower,
+      newProgress(brokerId, { isInSync: false, nowMs: 0 }),
+    );
+    if (this.#state.isr.includes(brokerId)) return;
+    this.#proposedMembers = this.#proposedMembers.filter((member) =>
+      member.brokerId !== brokerId
+    );
   }
 
   /**
@@ -179,7 +211,7 @@ export class LeaderState {
       isLive,
     };
     if (!mayJoin(follower, at)) return null;
-    return this.#proposed = [...isr, brokerId];
+    return this.#propose([...isr, brokerId]);
   }
 
   /** As `proposeExpand`, for the first eligible follower, after a change other than its fetch. */
@@ -209,7 +241,16 @@ export class LeaderState {
       lagMaxMs,
       isSilent,
     };
-    return this.#proposed = shrunkIsr(input, this.#followers);
+    const shrunk = shrunkIsr(input, this.#followers);
+    return shrunk && this.#propose(shrunk);
+  }
+
+  #propose(isr: readonly number[]): readonly number[] {
+    this.#proposedMembers = isr.map((brokerId) => ({
+      brokerId,
+      brokerEpoch: this.#followers.get(brokerId)?.brokerEpoch ?? -1,
+    }));
+    return this.#proposed = isr;
   }
 
   /** The proposal has failed: the ISR that the controller last confirmed applies. */

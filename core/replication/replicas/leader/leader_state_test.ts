@@ -160,3 +160,56 @@ Deno.test("nothing waits for a rejected follower until it fetches again", () => 
     [false, true],
   );
 });
+
+for (
+  const [name, brokerEpoch, endOffset] of [
+    ["restarts", 71, 5],
+    ["restarts with an empty log", 71, 0],
+    ["is rebuilt without a restart", 70, 0],
+  ] as const
+) {
+  Deno.test(`a pending proposal is sent without a follower that ${name}`, () => {
+    const leaderState = leaderStateOf();
+    const sent = () =>
+      leaderState.proposedMembers().map((each) =>
+        `${each.brokerId}@${each.brokerEpoch}`
+      );
+    fetched(leaderState, 2, 9, { leaderEnd: 9 });
+    fetched(leaderState, 3, 5);
+    leaderState.proposeExpand(3, 5, RULES);
+    deepStrictEqual(sent(), ["1@-1", "2@70", "3@70"]);
+    leaderState.fetched(
+      { brokerId: 3, brokerEpoch, endOffset, startOffset: 0 },
+      9,
+      0,
+    );
+    deepStrictEqual(sent(), ["1@-1", "2@70"]);
+    // An earlier request may have added it.
+    strictEqual(leaderState.highWatermark(9, 1, RULES), endOffset);
+    leaderState.rejected();
+    leaderState.fetched(
+      { brokerId: 3, brokerEpoch, endOffset, startOffset: 0 },
+      9,
+      0,
+    );
+    strictEqual(leaderState.highWatermark(9, 1, RULES), 9);
+  });
+}
+
+Deno.test("a follower that has left the ISR holds no write back, and rejoins under a steady load", () => {
+  const leaderState = leaderStateOf({ isr: [1, 3] });
+  fetched(leaderState, 3, 5);
+  leaderState.update({ ...STATE, partitionEpoch: 11, isr: [1] }, 0);
+  leaderState.growing(5, () => 0);
+  // It is never at the log end offset when it fetches.
+  const highWatermarks = [[5, 100], [60, 110], [110, 120]].map(
+    ([endOffset, leaderEnd]) => {
+      fetched(leaderState, 3, endOffset, { leaderEnd });
+      return leaderState.highWatermark(leaderEnd, 1, RULES);
+    },
+  );
+  deepStrictEqual(highWatermarks, [100, 110, 110]);
+  fetched(leaderState, 3, 120, { leaderEnd: 130 });
+  strictEqual(leaderState.highWatermark(130, 1, RULES), 120);
+  deepStrictEqual(leaderState.proposeExpand(3, 120, RULES), [1, 3]);
+});
