@@ -65,7 +65,7 @@ jobs:
           node-version: 22
       # The image takes its base from the machine's packages.
       - run: sudo apt-get update
-      - run: scripts/packaging/installed docker
+      - run: .ci/nightly --no-skip docker
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: kubernetes

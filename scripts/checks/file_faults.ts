@@ -5,8 +5,6 @@
 // PATTERN is a regular expression for the names of the runs. If it selects one run, a failure
 // prints the last log lines. A run has one cell for each partition whose files it damages, and
 // a file of the whole directory counts for every partition.
-//
-// short: scripts/deno run -A scripts/checks/file_faults.ts manifest
 
 import { ageDisks } from "../../core/testing/scenarios/file_faults/aged_cluster.ts";
 import {

@@ -9,7 +9,7 @@
 // With KQ_WORKERS=off, the simulated hosts have no threads. A failure prints the command
 // that reproduces it, and its last log lines.
 //
-// short: scripts/deno task sim 1
+// usage: scripts/deno task sim 1
 
 import { backupScenario } from "../../core/testing/scenarios/backup/backup.ts";
 import { brokerScenario } from "../../core/testing/scenarios/broker.ts";

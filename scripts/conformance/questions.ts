@@ -5,7 +5,7 @@
 //
 //   --show   prints the output of each command
 //
-// short: scripts/deno run -A scripts/conformance/questions.ts
+// usage: scripts/deno run -A scripts/conformance/questions.ts
 
 import { stepsToRun } from "../docs/examples/run_page.ts";
 import { Shell } from "../docs/examples/shell.ts";

@@ -2,7 +2,7 @@
 // runs the undo, and compares the cluster's state. Then it checks the cost of unsetting a retention.
 // The commands run from source in this process. KQ_SEED and KQ_ROUNDS select other and more changes.
 //
-// short: scripts/deno run -A scripts/conformance/undo.ts
+// usage: scripts/deno run -A scripts/conformance/undo.ts
 
 import { equal, match } from "node:assert/strict";
 import { denoHost } from "../../core/platform/host/deno_host.ts";

@@ -2,7 +2,7 @@
 // no line is too wide for a terminal.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { filesOf } from "./list.ts";
+import { filesOf } from "../harness/files.ts";
 import { GENERATED, manual, read, ROOT } from "./manual.ts";
 import { formatMap } from "../lint/layers.ts";
 

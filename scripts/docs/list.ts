@@ -1,8 +1,11 @@
 // Lists what can be run in scripts/: see scripts/list.
 //
-// A script is listed if its header comment has a line with `short:` (a command that takes
-// no longer than a minute or two) or with `usage:`. Its description is the header's first
-// sentence.
+// A script is listed if its header comment has a line with `usage:` or, for a benchmark, with `short:`.
+// Its description is the header's first sentence. The forms of a check come from the table of checks.
+
+import { Results, RESULTS_FOLDER } from "../checks/runner/results.ts";
+import { CHECKS, programsOf } from "../checks/table/mod.ts";
+import { filesOf } from "../harness/files.ts";
 
 /** A runnable script. */
 interface Command {
@@ -28,13 +31,20 @@ export function describeScript(path: string, text: string): Command | null {
   return { path, is: sentence, run: run[1].trim().replace(/ {2,}/, "   # ") };
 }
 
-/** Paths of all files in a folder, sorted. */
-export function* filesOf(folder: string): Generator<string> {
-  const entries = [...Deno.readDirSync(folder)];
-  entries.sort((a, b) => a.name < b.name ? -1 : 1);
-  for (const { name, isDirectory } of entries) {
-    if (isDirectory) yield* filesOf(`${folder}/${name}`);
-    else yield `${folder}/${name}`;
+/** Prints each form of the checks that run this program, and its last result. */
+function printChecksOf(path: string): void {
+  const results = new Results(RESULTS_FOLDER);
+  for (const check of CHECKS) {
+    if (!programsOf(check).includes(path)) continue;
+    for (const form of ["short", "long"] as const) {
+      if (check[form] === undefined) continue;
+      const kind = form === "short" && check.isInGate ? "gate" : form;
+      console.log(
+        `    ${kind} "${check.name}": ${
+          results.describe({ check, form })
+        }\n        ${check[form][0]}`,
+      );
+    }
   }
 }
 
@@ -45,5 +55,6 @@ if (import.meta.main) {
     const command = describeScript(path, Deno.readTextFileSync(path));
     if (command === null) continue;
     console.log(`${path}: ${command.is}\n    ${command.run}`);
+    printChecksOf(path);
   }
 }

@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { describeScript, filesOf } from "./list.ts";
+import { filesOf } from "../harness/files.ts";
+import { describeScript } from "./list.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -22,9 +23,10 @@ Deno.test("describeScript() reads a script's own header", () => {
   strictEqual(describeScript("a.ts", "// A part of others.\n\nfoo();"), null);
 });
 
-Deno.test("every kill run and benchmark documents how to run a short form of it", () => {
+Deno.test("every kill run and benchmark documents how to run it", () => {
   // These are processes that other scripts start.
   const parts = [
+    "kills/disaster_recovery.ts",
     "kills/remedies/main.ts",
     "kills/transactions/copier.ts",
     "benchmarks/loads/burst_neighbor.ts",
@@ -37,7 +39,10 @@ Deno.test("every kill run and benchmark documents how to run a short form of it"
       if (!text.includes("Deno.args") || parts.includes(name)) continue;
       count++;
       const command = describeScript(path, text);
-      ok(command !== null, `${name} has no line with "short:" in its header`);
+      ok(
+        command !== null,
+        `${name} has no line with "usage:" or "short:" in its header`,
+      );
       const [file] = /scripts\/(kills|bench)[\w/.]*/.exec(command.run) ?? [];
       ok(file !== undefined, `${name} does not say how it is run`);
       ok(file === "scripts/bench" || file === `scripts/${name}`, file);

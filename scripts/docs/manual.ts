@@ -1,7 +1,7 @@
 // The pages of the manual, for the tests that check them.
 
 import { fileURLToPath } from "node:url";
-import { filesOf } from "./list.ts";
+import { filesOf } from "../harness/files.ts";
 
 export const ROOT: string = fileURLToPath(new URL("../..", import.meta.url));
 

@@ -3,6 +3,7 @@
 //
 // usage: scripts/deno run -A scripts/generate/crc32c_code.ts [--write]
 
+import { debianTool } from "../harness/install/install.ts";
 import { run } from "../packaging/bundle.ts";
 
 const SOURCE = new URL(
@@ -19,7 +20,8 @@ async function assemble(lines: readonly string[]): Promise<string[]> {
     const program = [".intel_syntax noprefix", ...lines, ""].join("\n");
     await Deno.writeTextFile(`${work}/code.s`, program);
     const flags = ["--64", "-aln", "--listing-lhs-width=4", "-o", "code.o"];
-    const listing = await run("as", [...flags, "code.s"], { cwd: work });
+    const assembler = await debianTool("as", "binutils");
+    const listing = await run(assembler, [...flags, "code.s"], { cwd: work });
     return [...listing.matchAll(/^ *\d+ [0-9a-f]{4} ([0-9A-F ]+)\t/gm)]
       .map(([, bytes]) => bytes.replaceAll(" ", "").toLowerCase());
   } finally {

@@ -6,7 +6,7 @@
 //
 // Exits with 1 if that does not hold, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/alert_kills.ts
+// usage: scripts/deno run -A scripts/kills/alert_kills.ts
 
 import { deepEqual, equal } from "node:assert/strict";
 import { parse } from "yaml";

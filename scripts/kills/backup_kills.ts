@@ -9,7 +9,7 @@
 // The source has three kq brokers. With --kafka 1 it is Apache Kafka 4.4, and the backup is
 // restored to both kq and Apache Kafka. Exits with 1, and keeps its files, if a check fails.
 //
-// short: scripts/deno run -A scripts/kills/backup_kills.ts --seed 1 --rounds 2
+// usage: scripts/deno run -A scripts/kills/backup_kills.ts --seed 1 --rounds 2
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createAdmin } from "../../core/client/admin.ts";

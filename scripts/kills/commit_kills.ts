@@ -8,7 +8,7 @@
 // system, which outlives the broker. Power failures are covered by the simulator (`deno
 // task sim SEED groups`). Exits with 1 if an offset is lost.
 //
-// short: scripts/deno run -A scripts/kills/commit_kills.ts --seed 1 --rounds 4
+// usage: scripts/deno run -A scripts/kills/commit_kills.ts --seed 1 --rounds 4
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";

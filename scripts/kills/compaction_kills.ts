@@ -12,7 +12,7 @@
 //
 // Exits with 1 if that does not hold, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/compaction_kills.ts --seed 1 --records 100000 --every 2000 --rate 16000
+// usage: scripts/deno run -A scripts/kills/compaction_kills.ts --seed 1 --records 100000 --every 2000 --rate 16000
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";

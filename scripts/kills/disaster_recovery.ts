@@ -1,7 +1,5 @@
 // The procedures of docs/operate/disaster-recovery.md, one after another on one cluster of each layout.
 // The table of remedies runs each procedure alone, on a new cluster.
-//
-// short: scripts/deno run -A scripts/kills/disaster_recovery.ts ensemble
 
 import { match, rejects, strictEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";

@@ -9,7 +9,7 @@
 // that no other server has, which it must truncate later. Exits with 1 if anything is
 // lost, duplicated or different.
 //
-// short: scripts/deno run -A scripts/kills/ensemble_kills.ts --seed 1 --rounds 8 --kq 3 --zookeeper 0
+// usage: scripts/deno run -A scripts/kills/ensemble_kills.ts --seed 1 --rounds 8 --kq 3 --zookeeper 0
 
 import { askWord } from "../../core/ensemble/four_letter_client.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";

@@ -5,7 +5,7 @@
 // With `tls`, clients and servers need certificates. With `mixed`, servers 2 and 4 are Apache ZooKeeper.
 // Five servers must survive the loss of two, and no acknowledged znode may be lost. A failed run keeps its files.
 //
-// short: scripts/deno run -A scripts/kills/ensemble_plans.ts dynamic
+// usage: scripts/deno run -A scripts/kills/ensemble_plans.ts dynamic
 
 import { deepEqual, notEqual, ok } from "node:assert/strict";
 import {

@@ -6,7 +6,7 @@
 //
 // Exits with 1 if that does not hold, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/first_broker_kills.ts
+// usage: scripts/deno run -A scripts/kills/first_broker_kills.ts
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createGroupConsumer } from "../../core/client/group_consumer.ts";

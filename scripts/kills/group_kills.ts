@@ -13,7 +13,7 @@
 //
 // Exits with 1 if that does not hold, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/group_kills.ts --seed 1 --records 200000 --kills 3 --broker-kills 1
+// usage: scripts/deno run -A scripts/kills/group_kills.ts --seed 1 --records 200000 --kills 3 --broker-kills 1
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createProducer } from "../../core/client/producer.ts";

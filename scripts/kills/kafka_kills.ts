@@ -9,7 +9,7 @@
 // controller, in every other round. Everything that produces and consumes is Apache
 // Kafka's own.
 //
-// short: scripts/deno run -A scripts/kills/kafka_kills.ts --rounds 1 --throughput 300
+// usage: scripts/deno run -A scripts/kills/kafka_kills.ts --rounds 1 --throughput 300
 
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";

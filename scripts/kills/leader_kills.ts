@@ -10,7 +10,7 @@
 // 1 s, or half of the elections more than 200 ms, because a busy machine delays
 // individual ones.
 //
-// short: scripts/deno run -A scripts/kills/leader_kills.ts --rounds 5
+// usage: scripts/deno run -A scripts/kills/leader_kills.ts --rounds 5
 
 import { pause } from "../../core/testing/wait_until.ts";
 import {

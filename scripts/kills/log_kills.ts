@@ -13,7 +13,7 @@
 //
 // Exits with 1 if that does not hold, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/log_kills.ts --seed 1 --rounds 4
+// usage: scripts/deno run -A scripts/kills/log_kills.ts --seed 1 --rounds 4
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";

@@ -7,7 +7,7 @@
 // slowest write during each procedure. It fails, and keeps its files, if an application ends, stalls or gets
 // an unexpected error, if an acknowledged record is lost, or if a write takes longer than `--pause-max`.
 //
-// short: scripts/deno run -A scripts/kills/maintenance.ts combined --only rolling --client librdkafka
+// usage: scripts/deno run -A scripts/kills/maintenance.ts combined --only rolling --client librdkafka
 
 import { parseArgs } from "node:util";
 import { pollUntil } from "../../core/testing/wait_until.ts";

@@ -7,7 +7,7 @@
 // Two processes run two flows over the same topics: one that preserves offsets, and one
 // that does not. Exits with 1, and keeps its files, if anything differs.
 //
-// short: scripts/deno run -A scripts/kills/mirror_kills.ts --seed 1 --rounds 6
+// usage: scripts/deno run -A scripts/kills/mirror_kills.ts --seed 1 --rounds 6
 
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { createProducer } from "../../core/client/producer.ts";

@@ -7,7 +7,7 @@
 // A producer waits for all replicas, and a group member reads; both are Apache Kafka's
 // own. At the end every acknowledged record must have been read, once and in order.
 //
-// short: scripts/deno run -A scripts/kills/mixed_cluster.ts --changes 2 --throughput 100
+// usage: scripts/deno run -A scripts/kills/mixed_cluster.ts --changes 2 --throughput 100
 
 import { pause } from "../../core/testing/wait_until.ts";
 import {

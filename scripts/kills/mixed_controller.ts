@@ -9,7 +9,7 @@
 // Apache Kafka's own. At the end every acknowledged record must exist once and in order,
 // and so must every copy.
 //
-// short: scripts/deno run -A scripts/kills/mixed_controller.ts --kq 2 --controller 3 --kills 1 --throughput 100
+// usage: scripts/deno run -A scripts/kills/mixed_controller.ts --kq 2 --controller 3 --kills 1 --throughput 100
 
 import { waitUntil } from "../../core/testing/wait_until.ts";
 import {

@@ -7,7 +7,7 @@
 // No acknowledged record that any replica still held may be lost, and with
 // flush.messages=1 none at all. Exits with 1 otherwise, and then keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/power_cuts.ts --seed 1 --rounds 3
+// usage: scripts/deno run -A scripts/kills/power_cuts.ts --seed 1 --rounds 3
 
 import { createAdmin } from "../../core/client/admin.ts";
 import { createProducer } from "../../core/client/producer.ts";

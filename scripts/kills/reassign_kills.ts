@@ -8,7 +8,7 @@
 //
 // Exits with 1 if a check fails, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/reassign_kills.ts --seed 1 --moves 2 --partitions 8
+// usage: scripts/deno run -A scripts/kills/reassign_kills.ts --seed 1 --moves 2 --partitions 8
 
 import { createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";

@@ -11,7 +11,7 @@
 // that the machine does not support are skipped. Exits with 1 if a check fails, and keeps
 // the files.
 //
-// short: scripts/deno run -A scripts/kills/replica_kills.ts --seed 1 --seconds 15 --every 2 --longest 2
+// usage: scripts/deno run -A scripts/kills/replica_kills.ts --seed 1 --seconds 15 --every 2 --longest 2
 
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";

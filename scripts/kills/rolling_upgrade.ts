@@ -7,7 +7,7 @@
 // RELEASE is a tag or commit in this repository's history. Exits with 1 if a check fails, and
 // keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/rolling_upgrade.ts 60f74bc7 combined
+// usage: scripts/deno run -A scripts/kills/rolling_upgrade.ts 60f74bc7 combined
 
 import { createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";

@@ -6,7 +6,7 @@
 //
 // Exits with 1 if that does not hold, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/self_repair_kills.ts --seed 1 --partitions 5 --seconds 3
+// usage: scripts/deno run -A scripts/kills/self_repair_kills.ts --seed 1 --partitions 5 --seconds 3
 
 import { createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";

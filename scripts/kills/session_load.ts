@@ -7,7 +7,7 @@
 // its sessions must move to other servers. Exits with 1 if a session has expired, or a
 // znode is missing at the end.
 //
-// short: scripts/deno run -A scripts/kills/session_load.ts --sessions 2000 --seconds 15 --kills 1
+// usage: scripts/deno run -A scripts/kills/session_load.ts --sessions 2000 --seconds 15 --kills 1
 
 import { pause } from "../../core/testing/wait_until.ts";
 import {

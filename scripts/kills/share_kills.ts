@@ -7,7 +7,6 @@
 // confirmed, or if in the end one was neither accepted nor written to the dead-letter topic.
 //
 // usage: scripts/deno run -A scripts/kills/share_kills.ts [--records N] [--rounds N] [--consumers N]
-// short: scripts/deno run -A scripts/kills/share_kills.ts --records 30000 --rounds 3
 
 import { deadLetterSource } from "../../core/tools/queues/dead_letters.ts";
 import { boundsOf, sumOf } from "../../core/tools/groups/groups.ts";

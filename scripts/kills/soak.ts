@@ -8,7 +8,7 @@
 // Growth is judged only in runs of 30 minutes or more without restarts. Needs Linux. Exits with 1
 // if a check fails, and keeps the files; samples.ndjson has a line for each minute.
 //
-// short: scripts/deno run -A scripts/kills/soak.ts --minutes 1 --restart-seconds 20
+// usage: scripts/deno run -A scripts/kills/soak.ts --minutes 1 --restart-seconds 20
 
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { pause } from "../../core/testing/wait_until.ts";

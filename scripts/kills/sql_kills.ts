@@ -7,7 +7,7 @@
 // Before each kill a statement is acknowledged, and it must still be in effect at the
 // end. With `--wipe 1` the last kill also deletes the server's state.
 //
-// short: scripts/deno run -A scripts/kills/sql_kills.ts --seed 1 --rounds 2
+// usage: scripts/deno run -A scripts/kills/sql_kills.ts --seed 1 --rounds 2
 
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";

@@ -6,7 +6,7 @@
 //
 // Needs Java 17 and Maven. Exits with 1 if a check fails, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/streams_group_kills.ts --rounds 1
+// usage: scripts/deno run -A scripts/kills/streams_group_kills.ts --rounds 1
 
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { kqCommand, KqProcess } from "../harness/kq_process.ts";

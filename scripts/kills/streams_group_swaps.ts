@@ -6,7 +6,7 @@
 //
 // Needs Java 17 and Maven. Exits with 1 if a check fails, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/streams_group_swaps.ts
+// usage: scripts/deno run -A scripts/kills/streams_group_swaps.ts
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { waitUntil } from "../../core/testing/wait_until.ts";

@@ -10,7 +10,7 @@
 //
 // Needs Java and Maven. Exits with 1 if the verification fails, and keeps the files.
 //
-// short: scripts/deno run -A scripts/kills/streams_kills.ts --seed 1 --seconds 60
+// usage: scripts/deno run -A scripts/kills/streams_kills.ts --seed 1 --seconds 60
 
 import { fileURLToPath } from "node:url";
 import { SimRandom } from "../../core/testing/sim/random.ts";

@@ -16,7 +16,7 @@
 // Exits with 1 if that does not hold, and keeps the files, as it also does with `--keep
 // 1`; the file `requests` shows which requests arrived late.
 //
-// short: scripts/deno run -A scripts/kills/transaction_kills.ts --seed 1 --records 60000
+// usage: scripts/deno run -A scripts/kills/transaction_kills.ts --seed 1 --records 60000
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";

@@ -8,7 +8,7 @@
 // RSS exceeds 512 MB. Where the script can create a cgroup, the kernel also enforces that limit.
 // It needs Linux, and a hard limit on open files above the number of connections.
 //
-// short: scripts/deno run -A scripts/kills/unauthenticated_connections.ts --connections 10000 --seconds 15
+// usage: scripts/deno run -A scripts/kills/unauthenticated_connections.ts --connections 10000 --seconds 15
 
 import { ok } from "node:assert/strict";
 import { createProducer } from "../../core/client/producer.ts";

@@ -5,7 +5,6 @@
 // The group has no dead-letter topic. The run fails if a job is never done, and reports repeats.
 //
 // usage: scripts/deno run -A scripts/kills/worker_kills.ts [--jobs N] [--outage SECONDS]
-// short: scripts/deno run -A scripts/kills/worker_kills.ts --jobs 6000 --outage 5
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { ConfigResourceType, createAdmin } from "../../core/client/admin.ts";

@@ -5,7 +5,7 @@ import { gzipSync } from "node:zlib";
 import { commands } from "../../commands/mod.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { SCRIPTS } from "../../core/tools/cli/args/completion_shells.ts";
-import { filesOf } from "../docs/list.ts";
+import { filesOf } from "../harness/files.ts";
 import { run } from "./bundle.ts";
 import { manPages } from "./man_pages.ts";
 import {

@@ -5,7 +5,7 @@
 
 import { createHash } from "node:crypto";
 import { VERSION } from "../../core/platform/base/version.ts";
-import { filesOf } from "../docs/list.ts";
+import { filesOf } from "../harness/files.ts";
 import { bundleProgram, run } from "./bundle.ts";
 import { NOTICES_FILE } from "./notices.ts";
 import { ownText, put, sourceDate, SUMMARY } from "./tree.ts";

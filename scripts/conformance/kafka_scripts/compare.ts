@@ -4,7 +4,7 @@
 //   --broker kafka   the cluster is Apache Kafka instead of kq
 //   --show           prints what Kafka's tools wrote
 //
-// short: scripts/deno run -A scripts/conformance/kafka_scripts/compare.ts
+// usage: scripts/deno run -A scripts/conformance/kafka_scripts/compare.ts
 
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";

@@ -2,7 +2,6 @@
 // from expected.txt, and ends with the score.
 //
 // usage: scripts/deno run -A scripts/conformance/kafka_tests/main.ts [OPTION…] [NAME…]
-// short: scripts/deno run -A scripts/conformance/kafka_tests/main.ts --sample
 //
 //   NAME        CLASS, CLASS#METHOD, or a harness: newer or older; all tests by default
 //   --sample    the few tests that the gate runs

@@ -2,7 +2,6 @@
 // confluent-kafka and kq's own clients. Prints one line per scenario and broker.
 //
 // usage: scripts/deno run -A scripts/conformance/share_groups/main.ts [kq|kafka] [WORD…]
-// short: scripts/deno run -A scripts/conformance/share_groups/main.ts kq queue
 //
 // Words select scenarios by name. Needs Java 17, Maven, Go and Python; a scenario that
 // cannot run counts as failed.

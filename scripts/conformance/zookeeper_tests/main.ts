@@ -2,7 +2,6 @@
 // Fails if a result differs from expected.txt, and ends with the score.
 //
 // usage: scripts/deno run -A scripts/conformance/zookeeper_tests/main.ts [OPTION…] [NAME…]
-// short: scripts/deno run -A scripts/conformance/zookeeper_tests/main.ts --sample
 //
 // It has the options and requirements of ../kafka_tests/main.ts, with --zookeeper in place of --kafka.
 

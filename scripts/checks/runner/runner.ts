@@ -1,0 +1,225 @@
+// Runs checks side by side, prints their outcomes and saves their results.
+
+import { spawnSync } from "node:child_process";
+import { rmSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { pollUntil } from "../../../core/testing/wait_until.ts";
+import { type Prerequisite, PREREQUISITES } from "../table/check.ts";
+import type { Code } from "./code.ts";
+import {
+  failureOutput,
+  failureSummary,
+  type Outcome,
+  outcomeOf,
+  single,
+} from "./outcome.ts";
+import type { Job, Results } from "./results.ts";
+
+export interface RunOptions {
+  readonly results: Results;
+  readonly code: Code;
+  readonly seed: number;
+  readonly cores: number;
+  /** A job that has passed on the same code with the same seed does not run again, and a failed job keeps its seed. */
+  readonly usesSavedResults: boolean;
+  readonly failsOnSkip: boolean;
+  /** After the first job, only jobs that are expected to end within this time start. */
+  readonly budgetMs: number;
+  /** Stops the running checks without saving a result, and starts no more. */
+  readonly signal: AbortSignal;
+  readonly print: (line: string) => void;
+}
+
+/** Above the ports of the test suite, and below 20000, where kq itself looks for free ports. */
+const PORT_RANGES = [
+  "14000-15499",
+  "15500-16999",
+  "17000-18499",
+  "18500-19999",
+];
+/** The time that a stopped check has to remove its mounts and namespaces. */
+const CLEANUP_MS = 10_000;
+const LABELS = { passed: "ok  ", failed: "FAIL", skipped: "skip" };
+
+export function coresOf({ check }: Job): number {
+  return check.cores ?? 0.5;
+}
+
+export function timeoutMsOf({ check, form }: Job): number {
+  return check[form]![1] * 60_000;
+}
+
+function isAvailable(prerequisite: Prerequisite): boolean {
+  return spawnSync("sh", ["-c", PREREQUISITES[prerequisite]]).status === 0;
+}
+
+export class Runner {
+  readonly outcomes: Outcome[] = [];
+  /** The names and first errors of the checks that failed. */
+  readonly problems: string[] = [];
+  /** The number of saved results that were used. */
+  savedCount = 0;
+  readonly #options: RunOptions;
+
+  constructor(options: RunOptions) {
+    this.#options = options;
+  }
+
+  /** Starts the jobs in this order. Background jobs have their own queue, and use the CPU time that the others leave. */
+  async run(jobs: readonly Job[]): Promise<void> {
+    await Promise.all([
+      this.#runQueue(jobs.filter(({ check }) => !check.isBackground), [
+        ...PORT_RANGES,
+      ]),
+      // These have no servers, or lock their ports as the test suite does.
+      this.#runQueue(
+        jobs.filter(({ check }) => check.isBackground),
+        Array(this.#options.cores).fill("10000-13999"),
+      ),
+    ]);
+  }
+
+  async #runQueue(jobs: readonly Job[], freePorts: string[]): Promise<void> {
+    const { cores, signal, results, budgetMs } = this.#options;
+    const endMs = Date.now() + budgetMs;
+    const running = new Set<Promise<void>>();
+    let freeCores = cores;
+    for (const job of jobs) {
+      const expectedMs = results.read(job)?.durationMs ?? timeoutMsOf(job) / 3;
+      const fits = (): boolean =>
+        job === jobs[0] || Date.now() + expectedMs <= endMs;
+      const reserved = Math.min(coresOf(job), cores);
+      while (fits() && (freeCores < reserved || freePorts.length === 0)) {
+        await Promise.race(running);
+      }
+      if (signal.aborted || !fits()) continue;
+      const ports = freePorts.shift()!;
+      freeCores -= reserved;
+      const done: Promise<void> = this.#runJob(job, ports).then(() => {
+        freeCores += reserved;
+        freePorts.push(ports);
+        running.delete(done);
+      });
+      running.add(done);
+    }
+    await Promise.all(running);
+  }
+
+  async #runJob(job: Job, ports: string): Promise<void> {
+    const { results, code, usesSavedResults, signal } = this.#options;
+    const saved = usesSavedResults ? results.read(job) : null;
+    const codeHash = code.hashOf(job);
+    const seed = saved?.status === "failed" ? saved.seed : this.#options.seed;
+    if (
+      saved?.status === "passed" && saved.codeHash === codeHash &&
+      saved.seed === seed
+    ) {
+      this.savedCount += 1;
+      return this.#report(job, saved, results.describe(job));
+    }
+    const missing = job.check.needs?.find((need) => !isAvailable(need));
+    if (missing !== undefined) {
+      return this.#report(
+        job,
+        single("skipped", `it needs ${missing}`),
+        "not started",
+      );
+    }
+
+    const start = new Date();
+    const out = resolve(results.pathOf(job, "out"), codeHash);
+    Deno.mkdirSync(out, { recursive: true });
+    const exitCode = await this.#execute(job, {
+      KQ_PORTS: ports,
+      SEED: String(seed),
+      OUT: out,
+    });
+    if (signal.aborted) return;
+    const lines = stripVTControlCharacters(
+      Deno.readTextFileSync(results.pathOf(job, "running")),
+    ).trimEnd().split("\n");
+    const [command, timeoutMinutes] = job.check[job.form]!;
+    const outcome = exitCode === null
+      ? single("failed", `it did not end within ${timeoutMinutes} minutes`)
+      : outcomeOf(job.check.printsCounts ?? false, exitCode, lines);
+    const durationMs = Date.now() - start.getTime();
+    results.write(job, {
+      ...outcome,
+      command,
+      seed,
+      commit: code.commit,
+      codeHash,
+      startedAt: start.toISOString(),
+      durationMs,
+    });
+    let details = `${Math.round(durationMs / 1000)} s`;
+    if (outcome.status === "failed") {
+      details += `, SEED=${seed}, ${results.pathOf(job, "log")}`;
+    } else rmSync(dirname(out), { recursive: true });
+    this.#report(job, outcome, details, lines);
+  }
+
+  /** Runs a job in its own process group, and leaves nothing of that group running. Returns `null` if it was stopped. */
+  async #execute(
+    job: Job,
+    env: Record<string, string>,
+  ): Promise<number | null> {
+    const { results, signal } = this.#options;
+    const child = new Deno.Command("nice", {
+      args: [
+        "-n",
+        job.check.isBackground ? "5" : "0",
+        "bash",
+        "-c",
+        `exec >"$0" 2>&1; export -n SEED OUT; ${job.check[job.form]![0]}`,
+        results.pathOf(job, "running"),
+      ],
+      env: { KQ: resolve("dist/kq"), ...env },
+      stdin: "null",
+      detached: true,
+    }).spawn();
+    const signalGroup = (name: string): boolean =>
+      spawnSync("bash", ["-c", `kill -${name} -- -${child.pid}`]).status === 0;
+    const stopped = Promise.withResolvers<null>();
+    const stop = (): void => stopped.resolve(null);
+    const timer = setTimeout(stop, timeoutMsOf(job));
+    signal.addEventListener("abort", stop);
+    const status = await Promise.race([child.status, stopped.promise]);
+    clearTimeout(timer);
+    signal.removeEventListener("abort", stop);
+    if (signalGroup("TERM")) {
+      await pollUntil(() => !signalGroup("0"), { timeoutMs: CLEANUP_MS });
+      signalGroup("KILL");
+    }
+    await child.status;
+    return status?.code ?? null;
+  }
+
+  #report(
+    { check }: Job,
+    outcome: Outcome,
+    details: string,
+    lines: readonly string[] = [],
+  ): void {
+    const { print, failsOnSkip } = this.#options;
+    if (failsOnSkip && outcome.status === "skipped") {
+      outcome = single(
+        "failed",
+        `it is required, but was skipped: ${outcome.note}`,
+      );
+    }
+    this.outcomes.push(outcome);
+    print(
+      `${LABELS[outcome.status]} ${check.name}${
+        outcome.note && `: ${outcome.note}`
+      } (${details})`,
+    );
+    if (outcome.status !== "failed") return;
+    for (const line of failureOutput(lines)) print(`     ${line}`);
+    this.problems.push(
+      check.name,
+      ...failureSummary(lines).map((line) => `  ${line}`),
+    );
+  }
+}

@@ -1,0 +1,216 @@
+import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
+import { waitUntil } from "../../../core/testing/wait_until.ts";
+import type { Check } from "../table/check.ts";
+import { Code } from "./code.ts";
+import { outcomeOf } from "./outcome.ts";
+import { type Job, Results } from "./results.ts";
+import { Runner, type RunOptions } from "./runner.ts";
+import { failedFirst, nightlyJobs } from "./selection.ts";
+
+function codeOf(files: Record<string, string>): Code {
+  return new Code(
+    "abc123",
+    Object.entries(files).map((
+      [path, text],
+    ) => [path, new TextEncoder().encode(text)]),
+  );
+}
+
+/** Runs jobs that append their name and seed to one file. */
+class Trial implements Disposable {
+  readonly folder = Deno.makeTempDirSync();
+  readonly results = new Results(this.folder);
+
+  job(
+    name: string,
+    command = "true",
+    timeoutMinutes = 5,
+    more: Partial<Check> = {},
+  ): Job {
+    return {
+      check: {
+        name,
+        long: [
+          `cd "${this.folder}"; echo ${name}$SEED >>started; ${command}`,
+          timeoutMinutes,
+        ],
+        cores: 1,
+        ...more,
+      },
+      form: "long",
+    };
+  }
+
+  /** What the last run has started. */
+  get started(): string {
+    return Deno.readTextFileSync(`${this.folder}/started`).trim().replaceAll(
+      "\n",
+      " ",
+    );
+  }
+
+  async run(jobs: Job[], options: Partial<RunOptions> = {}): Promise<Runner> {
+    Deno.writeTextFileSync(`${this.folder}/started`, "");
+    const runner = new Runner({
+      results: this.results,
+      code: codeOf({}),
+      seed: 1,
+      cores: 1,
+      usesSavedResults: true,
+      failsOnSkip: false,
+      budgetMs: Infinity,
+      signal: new AbortController().signal,
+      print: () => {},
+      ...options,
+    });
+    await runner.run(jobs);
+    return runner;
+  }
+
+  [Symbol.dispose](): void {
+    Deno.removeSync(this.folder, { recursive: true });
+  }
+}
+
+Deno.test("an interrupted run continues with the checks that had not ended", async () => {
+  using trial = new Trial();
+  const jobs = [
+    trial.job("a"),
+    trial.job("b", "[ -e go ] || exec sleep 300"),
+    trial.job("c"),
+  ];
+  const interruption = new AbortController();
+  const first = trial.run(jobs, { signal: interruption.signal });
+  await waitUntil(() => trial.started === "a1 b1", "the second check");
+  interruption.abort();
+  strictEqual((await first).outcomes.length, 1);
+  Deno.writeTextFileSync(`${trial.folder}/go`, "");
+  const { outcomes } = await trial.run(jobs);
+  strictEqual(trial.started, "b1 c1");
+  deepStrictEqual(outcomes.map(({ passed }) => passed), [1, 1, 1]);
+});
+
+Deno.test("a saved result does not count for the gate, another seed or other code", async () => {
+  using trial = new Trial();
+  for (
+    const options of [{ usesSavedResults: false }, { seed: 2 }, {
+      code: codeOf({ "main.ts": "" }),
+    }]
+  ) {
+    await trial.run([trial.job("a")]);
+    await trial.run([trial.job("a")], options);
+    strictEqual(trial.started, `a${options.seed ?? 1}`);
+  }
+});
+
+Deno.test("a failed check repeats first and with its seed, and then the oldest checks run", async () => {
+  using trial = new Trial();
+  const jobs = [
+    trial.job("a"),
+    trial.job("b"),
+    trial.job("c", "echo error: lost; false"),
+    trial.job("d"),
+  ];
+  const { problems } = await trial.run([jobs[1], jobs[0], jobs[2]]);
+  deepStrictEqual(problems, ["c", "  error: lost"]);
+  strictEqual(
+    Deno.readTextFileSync(trial.results.pathOf(jobs[2], "log")),
+    "error: lost\n",
+  );
+  await trial.run(
+    failedFirst(
+      nightlyJobs(jobs.map(({ check }) => check), trial.results),
+      trial.results,
+    ),
+    { seed: 2 },
+  );
+  strictEqual(trial.started, "c1 d2 b2 a2");
+});
+
+Deno.test("a time budget leaves out the checks that would exceed it, except the first", async () => {
+  using trial = new Trial();
+  await trial.run([
+    trial.job("a", "true", 600),
+    trial.job("b", "true", 600),
+    trial.job("c"),
+  ], { budgetMs: 3_600_000 });
+  strictEqual(trial.started, "a1 c1");
+});
+
+Deno.test("a check fails at its timeout, and a required check fails if it is skipped", async () => {
+  using trial = new Trial();
+  const { outcomes, problems } = await trial.run([
+    trial.job("a", "exec sleep 300", 0.002),
+    trial.job("b", "echo skipped: no disk"),
+  ], { failsOnSkip: true });
+  deepStrictEqual(problems, ["a", "b"]);
+  match(outcomes[0].note, /did not end within/);
+  match(outcomes[1].note, /required.*no disk/);
+});
+
+Deno.test("a background check runs beside a check that reserves all cores", async () => {
+  using trial = new Trial();
+  const { problems } = await trial.run([
+    trial.job("a", "until [ -e go ]; do sleep 0.05; done; touch ended", 1, {
+      cores: Infinity,
+    }),
+    trial.job("b", "[ -e ended ]"),
+    trial.job("c", "touch go", 1, { isBackground: true }),
+  ], { cores: 2 });
+  deepStrictEqual(problems, []);
+});
+
+Deno.test("counts are read from the last line that has them, and never hide a failure", () => {
+  for (
+    const [exitCode, line, expected] of [
+      [0, "ok | 12 passed (3 steps) | 0 failed | 1 ignored", "passed 12 0 1"],
+      [0, "0 passed, 0 failed, 2 skipped", "skipped 0 0 2"],
+      [0, "3 passed, 2 failed", "failed 3 2 0"],
+      [1, "3 passed, 0 failed", "failed 3 1 0"],
+      [0, "0 passed, 0 failed", "failed 0 1 0"],
+    ] as const
+  ) {
+    const { status, passed, failed, skipped } = outcomeOf(true, exitCode, [
+      "9 passed",
+      line,
+      "done",
+    ]);
+    strictEqual(`${status} ${passed} ${failed} ${skipped}`, expected);
+  }
+  strictEqual(outcomeOf(true, 0, [""]).status, "failed");
+});
+
+Deno.test("a check's hash covers the product and what the check names, but no other check or page", () => {
+  const affecting = {
+    "core/log.ts": "",
+    "scripts/one": 'deno run "$root/scripts/a/main.ts"',
+    "scripts/a/main.ts":
+      'import "../shared.ts"; read("docs/guide.md"); start(`${here}/worker.ts`)',
+    "scripts/a/parts/worker.ts": "",
+    "scripts/a/Client.java": "",
+    "scripts/shared.ts": "",
+    "docs/guide.md": "",
+  };
+  const files: Record<string, string> = {
+    ...affecting,
+    "scripts/b/main.ts": "",
+    "docs/other.md": "",
+    "core/log_test.ts": "",
+  };
+  for (const readsAllFiles of [false, true]) {
+    const job: Job = {
+      check: { name: "", short: ["scripts/one", 1], readsAllFiles },
+      form: "short",
+    };
+    for (const path of Object.keys(files)) {
+      const changed = codeOf({ ...files, [path]: `${files[path]} ` }).hashOf(
+        job,
+      );
+      strictEqual(
+        changed !== codeOf(files).hashOf(job),
+        readsAllFiles || path in affecting,
+        path,
+      );
+    }
+  }
+});

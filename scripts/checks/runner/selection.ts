@@ -1,0 +1,28 @@
+// Which forms of which checks each kind of run takes from the table, and in which order.
+
+import type { Check } from "../table/check.ts";
+import type { Job, Results } from "./results.ts";
+import { coresOf, timeoutMsOf } from "./runner.ts";
+
+/** All short forms. The largest come first, so that the last ones end together. */
+export function shortJobs(checks: readonly Check[]): Job[] {
+  return checks.filter((check) => check.short !== undefined)
+    .map((check): Job => ({ check, form: "short" }))
+    .sort((a, b) => coresOf(b) - coresOf(a) || timeoutMsOf(b) - timeoutMsOf(a));
+}
+
+/** The longest form of each check, unless the gate runs it. Those that ran longest ago come first. */
+export function nightlyJobs(checks: readonly Check[], results: Results): Job[] {
+  const startOf = (job: Job): string => results.read(job)?.startedAt ?? "";
+  return checks.filter((check) => check.long !== undefined || !check.isInGate)
+    .map((check): Job => ({ check, form: check.long ? "long" : "short" }))
+    .sort((a, b) => startOf(a).localeCompare(startOf(b)));
+}
+
+export function failedJobs(jobs: readonly Job[], results: Results): Job[] {
+  return jobs.filter((job) => results.read(job)?.status === "failed");
+}
+
+export function failedFirst(jobs: readonly Job[], results: Results): Job[] {
+  return [...new Set([...failedJobs(jobs, results), ...jobs])];
+}

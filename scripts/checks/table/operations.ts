@@ -1,0 +1,185 @@
+// The checks of the manual's procedures, of upgrades and of the packages.
+
+import { type Check, RUN } from "./check.ts";
+
+/** A clone may lack the tags, but a release is committed together with its record. */
+const LATEST_RELEASE =
+  "$(git log -1 --diff-filter=A --format=%h -- 'testdata/released/v*/offers.json')";
+
+export const recovery: readonly Check[] = [
+  {
+    name: "the console in a browser",
+    short: ["scripts/console/run dist/kq", 20],
+    isInGate: true,
+  },
+  {
+    name: "the production guide",
+    short: ["scripts/checks/site --quick", 20],
+    long: ["scripts/checks/site", 60],
+    isInGate: true,
+    needs: ["micromamba"],
+    readsAllFiles: true,
+  },
+  {
+    name: "the runbooks",
+    short: ["scripts/checks/runbooks dist/kq", 15],
+    isInGate: true,
+    printsCounts: true,
+  },
+  {
+    name: "a rolling restart beside an application",
+    short: [
+      `${RUN} scripts/kills/maintenance.ts combined --only rolling --client librdkafka`,
+      15,
+    ],
+    isInGate: true,
+  },
+  {
+    name: "maintenance beside five client libraries",
+    long: [`${RUN} scripts/kills/maintenance.ts`, 120],
+    needs: ["Java and Maven"],
+    cores: Infinity,
+  },
+  {
+    name: "remedies on real processes",
+    short: ["scripts/checks/remedies disk", 20],
+    long: ["scripts/checks/remedies", 120],
+    needs: ["root"],
+    cores: 1,
+    printsCounts: true,
+    readsAllFiles: true,
+  },
+  {
+    name: "recovery procedures with a coordinator ensemble",
+    short: ["scripts/checks/disaster-recovery ensemble", 15],
+    isInGate: true,
+  },
+  {
+    name: "recovery procedures on combined nodes",
+    short: ["scripts/checks/disaster-recovery combined", 15],
+  },
+  {
+    name: "two tenants and the audit log",
+    short: ["scripts/checks/tenants", 15],
+  },
+];
+
+export const upgrades: readonly Check[] = [
+  {
+    name: "released versions on this version's data",
+    short: ["scripts/released/going_back", 30],
+    needs: ["the git history"],
+  },
+  {
+    name: "rolling upgrade from the latest release",
+    short: [
+      `${RUN} scripts/kills/rolling_upgrade.ts ${LATEST_RELEASE} ensemble`,
+      20,
+    ],
+    needs: ["the git history"],
+    cores: 1,
+  },
+  {
+    name: "rolling upgrade of combined nodes from the latest release",
+    short: [
+      `${RUN} scripts/kills/rolling_upgrade.ts ${LATEST_RELEASE} combined`,
+      20,
+    ],
+    needs: ["the git history"],
+    cores: 1,
+  },
+  {
+    name: "a streams group on Apache Kafka, kq and 0.12.0",
+    short: [`${RUN} scripts/kills/streams_group_swaps.ts`, 20],
+    needs: ["the git history", "Java and Maven"],
+    cores: 1,
+  },
+  {
+    name: "rolling upgrade from 6ada029",
+    long: [`${RUN} scripts/kills/rolling_upgrade.ts 6ada029 ensemble`, 60],
+    needs: ["the git history"],
+    cores: 1,
+  },
+  {
+    name: "rolling upgrade from 0173bb9b",
+    long: [`${RUN} scripts/kills/rolling_upgrade.ts 0173bb9b ensemble`, 60],
+    needs: ["the git history"],
+    cores: 1,
+  },
+  {
+    name: "rolling upgrade of combined nodes from 0173bb9b",
+    long: [`${RUN} scripts/kills/rolling_upgrade.ts 0173bb9b combined`, 60],
+    needs: ["the git history"],
+    cores: 1,
+  },
+];
+
+export const packages: readonly Check[] = [
+  {
+    name: "installation with npm",
+    short: ["env -u KQ scripts/packaging/installed npm", 30],
+    isInGate: true,
+    printsCounts: true,
+  },
+  // It runs alone, because it builds dist/kq again.
+  {
+    name: "installation of each package",
+    short: ["env -u KQ scripts/packaging/installed", 60],
+    needs: ["root"],
+    cores: Infinity,
+    printsCounts: true,
+    readsAllFiles: true,
+  },
+  {
+    name: "smoke test without FFI",
+    short: ["scripts/checks/smoke scripts/checks/kq-without-ffi", 10],
+    isInGate: true,
+    printsCounts: true,
+  },
+  {
+    name: "smoke test of scripts/kq",
+    short: ["scripts/checks/smoke scripts/kq", 10],
+    isInGate: true,
+    printsCounts: true,
+  },
+  {
+    name: "smoke test of dist/kq",
+    short: ["scripts/checks/smoke dist/kq", 10],
+    isInGate: true,
+    printsCounts: true,
+  },
+  {
+    name: "threads, console and streams of dist/kq",
+    short: [`${RUN} scripts/checks/executable.ts dist/kq`, 10],
+    isInGate: true,
+    printsCounts: true,
+  },
+  {
+    name: "the stand-in for the compiled executable",
+    short: [
+      `scripts/build --stand-in && ${RUN} scripts/checks/executable.ts dist/stand-in/kq && scripts/checks/smoke dist/stand-in/kq`,
+      15,
+    ],
+    isInGate: true,
+  },
+];
+
+export const emulated: readonly Check[] = [
+  {
+    name: "arm64, Docker, the chart and a power cut under qemu",
+    long: ["scripts/packaging/emulated", 240],
+    needs: ["root", "Linux x86-64", "micromamba"],
+    cores: Infinity,
+    printsCounts: true,
+  },
+];
+
+export const docker: readonly Check[] = [
+  {
+    name: "the image in Docker",
+    long: ["env -u KQ scripts/packaging/installed docker", 60],
+    needs: ["a Docker engine"],
+    cores: Infinity,
+    printsCounts: true,
+  },
+];

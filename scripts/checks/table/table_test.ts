@@ -1,0 +1,55 @@
+import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { describeScript } from "../../docs/list.ts";
+import { filesOf } from "../../harness/files.ts";
+import { Results } from "../runner/results.ts";
+import { CHECKS, programsOf } from "./mod.ts";
+
+/** Programs that are no checks, or that need input from outside the project. */
+const TOOLS = [
+  /^scripts\/(bench|coverage|list|package|release)$/,
+  /^scripts\/(benchmarks|docs|generate)\//,
+  /^scripts\/conformance\/sql$/,
+  /^scripts\/packaging\/try_compose$/,
+  /^scripts\/released\/record\.ts$/,
+];
+
+const listed = new Set(CHECKS.flatMap(programsOf));
+
+Deno.test("every check program has a row", () => {
+  const unlisted = [...filesOf("scripts")].filter((path) =>
+    !listed.has(path) && !TOOLS.some((tool) => tool.test(path)) &&
+    describeScript(path, Deno.readTextFileSync(path)) !== null
+  );
+  deepStrictEqual(
+    unlisted,
+    [],
+    `add rows to scripts/checks/table/ for ${unlisted.join(", ")}`,
+  );
+});
+
+Deno.test("a program without a usage line has a row, or is started by another script", () => {
+  const texts = [...filesOf("scripts")].filter((path) => !path.endsWith(".md"))
+    .map((path) => ({ path, text: Deno.readTextFileSync(path) }));
+  const unused = texts.filter(({ path, text }) =>
+    /^scripts\/(checks|conformance|kills)\/.*(?<!_test\.ts)$/.test(path) &&
+    /^#!\/bin\/|Deno\.(args|exit|test)\b/.test(text) &&
+    !listed.has(path) &&
+    !texts.some((other) =>
+      other.path !== path &&
+      other.text.includes(path.match(/[^/]+(\/main\.ts)?$/)![0])
+    )
+  );
+  deepStrictEqual(unused.map(({ path }) => path), []);
+});
+
+Deno.test("every row has a form, programs that exist, and result files of its own", () => {
+  for (const { name, short, long, isInGate } of CHECKS) {
+    ok(isInGate ? short : short ?? long, name);
+  }
+  deepStrictEqual([...listed].filter((path) => !existsSync(path)), []);
+  const paths = CHECKS.map((check) =>
+    new Results("").pathOf({ check, form: "short" }, "json")
+  );
+  strictEqual(new Set(paths).size, CHECKS.length);
+});
