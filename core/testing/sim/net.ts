@@ -32,6 +32,8 @@ export interface SimNetOptions {
 /** The same connect timeout as on Linux. */
 const CONNECT_TIMEOUT_MS = 127_000;
 const CONNECT_RETRY_MS = 1000;
+/** Linux's shortest retransmission timeout. */
+const RETRANSMISSION_MS = 200;
 const LOOPBACK = new Set(["", "localhost", "127.0.0.1", "::1"]);
 const ANY = new Set(["", "0.0.0.0", "::"]);
 
@@ -74,6 +76,8 @@ export class SimNet {
   /** By sending node. */
   readonly #packetMaxBytes = new Map<string, number>();
   #firewallIdleMs = Infinity;
+  /** The fraction of packets that are lost, by node. */
+  readonly #lossFractions = new Map<string, number>();
   #nextPort = 40_000;
 
   constructor(loop: SimLoop, random: SimRandom, options: SimNetOptions = {}) {
@@ -144,6 +148,11 @@ export class SimNet {
     this.#packetMaxBytes.set(from, maxBytes);
   }
 
+  /** Drops a fraction of the packets to and from a node. TCP sends them again, with a backoff. */
+  losePackets(node: string, fraction: number): void {
+    this.#lossFractions.set(node, fraction);
+  }
+
   /** Adds latency to all traffic from one node to another; 0 removes it. */
   slow(from: string, to: string, byMs: number): void {
     this.#slowMs.set(`${from}>${to}`, byMs);
@@ -157,6 +166,7 @@ export class SimNet {
     this.#slowMs.clear();
     this.#packetMaxBytes.clear();
     this.#firewallIdleMs = Infinity;
+    this.#lossFractions.clear();
     for (const end of this.#connections) end.outgoing.pump();
   }
 
@@ -259,7 +269,8 @@ export class SimNet {
         if (
           !this.#isUp(target) || this.#isBlocked(node, target) ||
           this.#isBlocked(target, node) ||
-          this.#blockedPorts.has(`${node}>${target}:${address.port}`)
+          this.#blockedPorts.has(`${node}>${target}:${address.port}`) ||
+          this.#isLost(node, target) || this.#isLost(target, node)
         ) {
           this.loop.schedule(CONNECT_RETRY_MS, knock);
           return;
@@ -341,7 +352,8 @@ export class SimNet {
       windowBytes: this.windowBytes,
       segmentMaxBytes: this.segmentMaxBytes,
       latencyMs: () =>
-        this.#latency() + (this.#slowMs.get(`${from}>${to}`) ?? 0),
+        this.#latency() + (this.#slowMs.get(`${from}>${to}`) ?? 0) +
+        this.#retransmissionMs(from, to),
       isBlocked: (sizeBytes) =>
         (from !== to &&
           sizeBytes > (this.#packetMaxBytes.get(from) ?? Infinity)) ||
@@ -356,6 +368,22 @@ export class SimNet {
     if (this.loop.nowMs - flow.activeMs > this.#firewallIdleMs) return false;
     flow.activeMs = this.loop.nowMs;
     return true;
+  }
+
+  #isLost(from: string, to: string): boolean {
+    const fraction = this.#lossFractions.get(from) ??
+      this.#lossFractions.get(to);
+    return fraction !== undefined && from !== to &&
+      this.#random.chance(fraction);
+  }
+
+  /** How much later a segment arrives because it was lost. */
+  #retransmissionMs(from: string, to: string): number {
+    let delayMs = 0;
+    while (delayMs < CONNECT_TIMEOUT_MS && this.#isLost(from, to)) {
+      delayMs = 2 * delayMs + RETRANSMISSION_MS;
+    }
+    return delayMs;
   }
 
   #latency(): number {
