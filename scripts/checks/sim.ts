@@ -33,6 +33,7 @@ import { badNodesScenario } from "../../core/testing/scenarios/nodes/bad_nodes.t
 import { badDaysScenario } from "../../core/testing/scenarios/cluster/bad_days.ts";
 import { faultModelScenario } from "../../core/testing/scenarios/nodes/fault_model.ts";
 import { powerCutScenario } from "../../core/testing/scenarios/nodes/power_cut.ts";
+import { requestOrderScenario } from "../../core/testing/scenarios/request_order.ts";
 import { requestsScenario } from "../../core/testing/scenarios/requests.ts";
 import { memoryScenario } from "../../core/testing/scenarios/memory.ts";
 import { streamsGroupScenario } from "../../core/testing/scenarios/streams_groups.ts";
@@ -59,6 +60,7 @@ export const scenarios: readonly Scenario[] = [
   libraryScenario,
   memoryScenario,
   requestsScenario,
+  requestOrderScenario,
 ];
 
 interface Job {

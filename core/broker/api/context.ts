@@ -129,12 +129,6 @@ interface ApiHandler<
     context: HandlerContext<Uses>,
   ) => InferInput<R> | null;
   /**
-   * True if the handler has done its work on the state before its first wait, so that
-   * the connection's next request may start meanwhile. Otherwise requests of one
-   * connection run one after another.
-   */
-  readonly letsNextStart?: boolean;
-  /**
    * True if bytes in the request are views of its frame instead of copies. They hold the
    * request budget until `resources.releaseFrame`, or else until the response is ready.
    */
@@ -151,7 +145,6 @@ export interface ServedApi {
   readonly requires: "nothing" | "each" | "permissions";
   /** True for inter-broker requests, which no quota throttles. */
   readonly isBetweenBrokers: boolean;
-  readonly letsNextStart: boolean;
   readonly borrowsFrame: boolean;
   /** @throws {KafkaError} If a permission that the whole request needs is missing. */
   readonly checkPermissions: (request: unknown, authorizer: Authorizer) => void;
@@ -200,7 +193,6 @@ export function serve<
     checkPermissions: checkOf(
       serving.requires,
     ) as ServedApi["checkPermissions"],
-    letsNextStart: serving.letsNextStart === true,
     borrowsFrame: serving.borrowsFrame === true,
     handle: serving.handle as ServedApi["handle"],
     failure: serving.failure as ServedApi["failure"],

@@ -16,6 +16,8 @@ import { batchAt } from "../../platform/record/record_stream.ts";
 import { batchProducerId } from "../../platform/record/batch_header.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { clientKey } from "../common/top_clients.ts";
+import { produceOrder } from "../api/request_order.ts";
+import { ConnectionOrder } from "./connection_order.ts";
 import {
   mayHaveRole,
   namesBroker,
@@ -41,6 +43,9 @@ export class BrokerConnection implements ClientConnection {
   clientSoftwareVersion = "";
   readonly login: SaslAuthenticator | null;
   readonly authorizer: Authorizer;
+  readonly order: ConnectionOrder = new ConnectionOrder(() =>
+    produceOrder.pending(this)
+  );
   /** The principal of the client certificate, for a listener without SASL. */
   readonly #certified: string;
   readonly #connection: ServerConnection;

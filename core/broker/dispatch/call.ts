@@ -22,14 +22,13 @@ import type { ServerRequest } from "../../platform/rpc/server_request.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
-import { produceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 import { DecodeError, type Reader } from "../../platform/wire/reader.ts";
 import type { Broker } from "../api/broker.ts";
 import type { RequestContext, ServedApi } from "../api/context.ts";
 import type { Failure } from "../common/error_response.ts";
 import { failureOf } from "../common/error_response.ts";
 import { type TopicIdMapping, topicIdMapping } from "./topic_ids.ts";
-import { produceOrder } from "../api/request_order.ts";
+import { type RequestKind, requestKindOf } from "./connection_order.ts";
 import { RequestWatch } from "../monitor/request_watch.ts";
 import {
   FETCHES,
@@ -57,6 +56,7 @@ export class Call implements Completion {
   readonly #request: ServerRequest;
   readonly #connection: BrokerConnection;
   readonly #api: ServedApi;
+  readonly #kind: RequestKind;
   #context: RequestContext;
   readonly #reader: Reader;
   readonly #watch: RequestWatch;
@@ -95,8 +95,8 @@ export class Call implements Completion {
       connection.authorizer,
       broker,
     );
-    this.#reader.copiesViews = !api.borrowsFrame;
     const apiVersion = readInt16(frame, 2);
+    this.#kind = requestKindOf(apiKey, apiVersion);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];
     const clientId = isKnown ? this.#readHeader() : null;
     this.#context = {
@@ -121,20 +121,8 @@ export class Call implements Completion {
     );
   }
 
-  /** Any other request than Produce must see what its connection has produced before it. */
+  /** Decodes the request, and starts it when `connection_order.ts` allows. */
   run(): Outcome {
-    const appended = this.#api.key === produceRequest.key
-      ? undefined
-      : produceOrder.pending(this.#connection);
-    if (appended === undefined) return this.#start();
-    const reply = appended.then(() => {
-      const outcome = this.#start();
-      return outcome instanceof PendingReply ? outcome.respond() : outcome;
-    });
-    return new PendingReply(reply, false);
-  }
-
-  #start(): Outcome {
     const { minVersion, maxVersion, key, request } = this.#api;
     const { apiVersion } = this.#context;
     if (apiVersion < minVersion || apiVersion > maxVersion) {
@@ -142,6 +130,9 @@ export class Call implements Completion {
     }
     const { quotas, host } = this.#broker;
     if (isLimited(this.#api, quotas)) this.#beganMs = host.clock.monotonicMs();
+    const mayStart = this.#connection.order.mayStart(this.#kind);
+    // A queued request may wait for other clients, so it must not hold the request budget.
+    this.#reader.copiesViews = !(mayStart && this.#api.borrowsFrame);
     let body: unknown;
     try {
       // Bytes after the body are ignored, as in Kafka: librdkafka and kafka-go send some.
@@ -160,11 +151,41 @@ export class Call implements Completion {
       );
     }
     this.#request.decodedBytes = this.#reader.elementCount * ELEMENT_BYTES;
-    if (!this.#api.borrowsFrame) {
+    if (this.#reader.copiesViews) {
       this.#request.decodedBytes += this.#watch.requestBytes;
       this.#request.releaseFrame();
     }
-    this.#topicIds = topicIdMapping(key, apiVersion);
+    return mayStart ? this.#start(body) : this.#enqueue(body);
+  }
+
+  #enqueue(body: unknown): PendingReply {
+    const { promise, resolve, reject } = Promise.withResolvers<Reply | null>();
+    let hasStarted = false;
+    this.#noteBusy();
+    this.#request.onCancel(() => {
+      if (!hasStarted) resolve(null);
+    });
+    this.#connection.order.enqueue(this.#kind, () => {
+      if (!this.#connection.isOpen) return;
+      hasStarted = true;
+      this.#watch.restart();
+      if (this.#beganMs !== null) {
+        // The request quota counts the decoding, but not the wait.
+        this.#beganMs = this.#watch.beganMs - this.#busyMs;
+        this.#busyMs = 0;
+      }
+      try {
+        const outcome = this.#start(body);
+        resolve(outcome instanceof PendingReply ? outcome.respond() : outcome);
+      } catch (error) {
+        reject(error);
+      }
+    });
+    return new PendingReply(promise, this.#kind !== "exclusive");
+  }
+
+  #start(body: unknown): Outcome {
+    this.#topicIds = topicIdMapping(this.#api.key, this.#context.apiVersion);
     if (this.#topicIds !== null) {
       this.#image = this.#broker.cluster.image;
       this.#topicIds.addNames(body as never, this.#image);
@@ -209,7 +230,8 @@ export class Call implements Completion {
         this.#noteBusy();
         this.#body = body;
         this.#watch.beginWaiting();
-        return new PendingReply(response, this.#api.letsNextStart, this);
+        this.#connection.order.beginWait(this.#kind);
+        return new PendingReply(response, this.#kind !== "exclusive", this);
       }
       return this.#respond(response, body);
     } catch (error) {
@@ -219,6 +241,7 @@ export class Call implements Completion {
 
   complete(response: unknown): Reply | null {
     this.#watch.endWaiting();
+    this.#connection.order.endWait();
     if (FETCHES.has(this.#api.key) && this.#connection.login?.isLongExpired) {
       this.#connection.close("its SASL session expired while a fetch waited");
     }
@@ -232,6 +255,7 @@ export class Call implements Completion {
 
   recover(error: unknown): Reply | null {
     this.#watch.endWaiting();
+    this.#connection.order.endWait();
     return this.#fail(error, this.#body);
   }
 

@@ -81,7 +81,6 @@ const UNKNOWN: ReadonlySet<number> = new Set([
 ]);
 
 export const fetch = serve(fetchRequest, fetchResponse, {
-  letsNextStart: true,
   versions: [0, 18],
   requires: "each",
   handle: (request, context: HandlerContext<Uses>) => {

@@ -111,7 +111,6 @@ interface PartitionResult {
 
 export const produce = serve(produceRequest, produceResponse, {
   versions: [0, 13],
-  letsNextStart: true,
   borrowsFrame: true,
   requires: "each",
   handle: (request, context: HandlerContext<Uses>) => {

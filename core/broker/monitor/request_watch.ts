@@ -21,8 +21,8 @@ type Arrival = Pick<RequestTimes, "receivedMs" | "beganMs">;
 
 /** Records the timings and metrics of one request until its response is sent. */
 export class RequestWatch implements EndedRequest, SendWatch {
-  readonly receivedMs: number;
-  readonly beganMs: number;
+  receivedMs: number;
+  beganMs: number;
   handledMs = NaN;
   respondedMs = NaN;
   sendingMs = NaN;
@@ -81,6 +81,11 @@ export class RequestWatch implements EndedRequest, SendWatch {
       isOfFollower(this.#api, body) ? "FetchFollower" : "FetchConsumer",
     );
     this.#subKind.countRequest(apiVersion, this.requestBytes);
+  }
+
+  /** Leaves out the wait for the connection's earlier requests, during which Kafka would not have read this one. */
+  restart(): void {
+    this.receivedMs = this.beganMs = this.#nowMs();
   }
 
   beginWaiting(): void {

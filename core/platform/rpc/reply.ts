@@ -32,7 +32,7 @@ const AS_IT_IS: Completion = {
 /** A response that completes asynchronously. */
 export class PendingReply {
   readonly result: Promise<unknown>;
-  /** True if the connection's next request may start before this response is ready. */
+  /** True if the connection's next frame goes to the handler before this response is ready. */
   readonly letsNextStart: boolean;
   readonly completion: Completion;
 

@@ -17,7 +17,6 @@ export const shareAcknowledge = serve(
   {
     versions: [1, 2],
     requires: "each",
-    letsNextStart: true,
     handle: (request, context: HandlerContext<ShareUses>) => {
       const { shares } = context.broker;
       const share = new ShareRequest(request, context);

@@ -33,7 +33,6 @@ const FULL_WAIT_MAX_MS = 1000;
 export const shareFetch = serve(shareFetchRequest, shareFetchResponse, {
   versions: [1, 2],
   requires: "each",
-  letsNextStart: true,
   handle: (request, context: HandlerContext<ShareUses>) => {
     const { broker: { shares, config, host, metrics }, connection } = context;
     const share = new ShareRequest(request, context);

@@ -54,7 +54,6 @@ const NO_STATE = {
 
 const COMMON = {
   requires: [["ClusterAction", "Cluster"]],
-  letsNextStart: true,
   failure,
 } as const;
 

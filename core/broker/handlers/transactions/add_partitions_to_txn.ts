@@ -36,8 +36,6 @@ export const addPartitionsToTxn = serve(
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
   {
-    // Brokers pipeline requests for many transactions; each is decided at once.
-    letsNextStart: true,
     requires: "each",
     handle: (request, context: HandlerContext<Uses>) => {
       if (context.apiVersion >= BATCHED_SINCE) {

@@ -28,8 +28,6 @@ export const writeTxnMarkers = serve(
   writeTxnMarkersResponse,
   {
     versions: [0, 2],
-    // Coordinators pipeline many requests; all markers are appended at once.
-    letsNextStart: true,
     requires: "each",
     handle: ({ markers }, context: HandlerContext<"markers">) => {
       if (!context.authorizer.sees("Alter", "Cluster", CLUSTER_NAME)) {
