@@ -3,7 +3,8 @@
 // 1. Each task is active on one member, and no process holds a task twice.
 // 2. The members' counts of active tasks differ by at most one. So do their counts of
 //    stateful active tasks.
-// 3. A task stays where it is, or else moves to a process that has its state.
+// 3. A task stays where it is, or else moves to a process that has its state. There, each
+//    subtopology is spread over the threads.
 // 4. The rest goes to the least loaded processes.
 //
 // Standby tasks go to other racks than the task's other replicas where possible.
@@ -154,12 +155,8 @@ function place(
       const thread = leastLoaded(eligible(task, candidatesOf(task), threads));
       if (thread === null) continue;
       if (thread.tasks.length === quota) extraCount--;
-      thread.tasks.push({
-        topicId: taskKey(role, task.subtopologyId),
-        partitions: [task.partition],
-      });
+      give(task, thread, role);
       thread.process.taskCount++;
-      task.holders.push(thread);
       waiting.delete(task);
     }
   };
@@ -168,15 +165,48 @@ function place(
   const byPartition = tasks.toSorted((a, b) => a.partition - b.partition);
   pass(byPartition, (task) => task.previousActive.filter(hasCapacity));
   pass(byPartition, (task) => task.previousStandby.filter(hasCapacity));
+  const unplaced = [...waiting];
   pass(
     byPartition,
     (task) =>
       [...task.withState].flatMap((each) => each.threads).filter(hasCapacity),
   );
+  spreadOverThreads(unplaced.filter((task) => !waiting.has(task)), role);
   pass(tasks, () => threads.filter(hasCapacity));
   // Only standby tasks are left, whose eligible threads are all full.
   pass(tasks, (task) => task.previousStandby);
   pass(tasks, () => threads);
+}
+
+function give(task: Task, thread: Thread, role: Role): void {
+  thread.tasks.push({
+    topicId: taskKey(role, task.subtopologyId),
+    partitions: [task.partition],
+  });
+  task.holders.push(thread);
+}
+
+/**
+ * Deals tasks again within each process, whose threads share its state. Each thread keeps its count.
+ *
+ * @param tasks The tasks that were given last, ordered by subtopology.
+ */
+function spreadOverThreads(tasks: readonly Task[], role: Role): void {
+  const byProcess = Map.groupBy(tasks, (task) => task.holders.at(-1)!.process);
+  for (const ofProcess of byProcess.values()) {
+    const counts = new Map<Thread, number>();
+    for (const task of ofProcess) {
+      const thread = task.holders.pop()!;
+      thread.tasks.pop();
+      counts.set(thread, (counts.get(thread) ?? 0) + 1);
+    }
+    const largestFirst = [...counts].sort((a, b) => b[1] - a[1]);
+    for (let round = 0, next = 0; next < ofProcess.length; round++) {
+      for (const [thread, count] of largestFirst) {
+        if (round < count) give(ofProcess[next++], thread, role);
+      }
+    }
+  }
 }
 
 /** The candidates that are as far from the task's holders as any thread is. */

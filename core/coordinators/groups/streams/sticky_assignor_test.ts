@@ -142,3 +142,36 @@ Deno.test("a standby is in another rack than the active task", () => {
     notEqual(rackOf(`0_${i}`, "active"), rackOf(`0_${i}`, "standby"));
   }
 });
+
+Deno.test("after a restart with local state, each subtopology is spread over the threads", () => {
+  for (
+    const ids of [["a1", "a2"], ["a1", "a2", "a3"], ["a1", "a2", "b1", "b2"]]
+  ) {
+    for (const counts of [[6, 6], [6, 6, 6], [5, 2, 7], [4, 12]]) {
+      const subtopologies = counts.map((taskCount, id) => ({
+        subtopologyId: `${id}`,
+        taskCount,
+        isStateful: true,
+      }));
+      const input = { subtopologies, standbyCount: 0 };
+      const before = assignTasks({ ...input, members: membersOf(ids) });
+      const members = membersOf(ids).map((member) => ({
+        ...member,
+        taskOffsets: namesOf(before, member.memberId, "active").map((name) => ({
+          subtopologyId: name[0],
+          partition: Number(name.slice(2)),
+          offset: 1,
+        })),
+      }));
+      const after = assignTasks({ ...input, members });
+      for (const { subtopologyId } of subtopologies) {
+        const loads = ids.map((id) =>
+          namesOf(after, id, "active").filter((name) =>
+            name[0] === subtopologyId
+          ).length
+        );
+        ok(Math.max(...loads) - Math.min(...loads) <= 1, `${counts}: ${loads}`);
+      }
+    }
+  }
+});
