@@ -6,8 +6,8 @@
 // `commitTransaction` or `abortTransaction`, and read_committed consumers see all of
 // them or none.
 //
-// Appending waits only for buffer space (`buffer.memory`) and for the metadata of a new
-// topic. Records for one partition keep their order, including those that had to wait.
+// Appending waits only for buffer space (`buffer.memory`) and for missing or expired
+// metadata. Records for one partition keep their order, including those that had to wait.
 //
 // Source: Kafka documentation, "Producer API" and "Producer Configs".
 
@@ -22,6 +22,7 @@ import type { OffsetToCommit } from "./group/group_offsets.ts";
 import { leaderOf } from "./leader_calls.ts";
 import type { PartitionMetadata } from "./metadata.ts";
 import { type Obstacle, obstacleOfBatch } from "./stall_reason.ts";
+import { MetadataGate } from "./producer/metadata_gate.ts";
 import { PartitionChoice } from "./producer/partition_choice.ts";
 import type { PartitionLoad } from "./producer/partitioner.ts";
 import { tell } from "./producer/producer_batch.ts";
@@ -121,6 +122,8 @@ export interface BulkAccess {
   readonly accumulator: Accumulator;
   /** @returns A promise if the record has to wait for memory or metadata. */
   readonly submit: (draft: Draft) => Promise<void> | null;
+  /** A topic's partition count; 0 if the caller must wait for `partitionsFor`. */
+  readonly partitionCount: (topic: string) => number;
   /** Ends the linger time of the existing batches. */
   readonly flush: () => void;
   /** Resolves after the next response or failure. Only one caller may wait. */
@@ -137,6 +140,7 @@ export class Producer {
   readonly cluster: Cluster;
   readonly #settings: ProducerSettings;
   readonly #watch: TopicWatch;
+  readonly #gate: MetadataGate;
   readonly #accumulator: Accumulator;
   readonly #sender: Sender;
   readonly #waiting: WaitingSends;
@@ -157,6 +161,11 @@ export class Producer {
     return {
       accumulator: producer.#accumulator,
       submit: (draft) => producer.#submit(draft),
+      partitionCount: (topic) => {
+        producer.#gate.check(topic);
+        if (producer.#gate.waiting !== null) return 0;
+        return producer.#watch.topic(topic)?.partitions.length ?? 0;
+      },
       flush: () => {
         producer.#accumulator.flush();
         producer.#sender.wake();
@@ -180,6 +189,17 @@ export class Producer {
       mayCreate: (topic, isAwaited) =>
         (isAwaited || this.#hasRecordsFor(topic)) &&
         (settings.mayCreateTopic?.(topic) ?? true),
+    });
+    this.#gate = new MetadataGate({
+      clock: cluster.host.clock,
+      watch: this.#watch,
+      metadataMaxAgeMs: cluster.settings.metadataMaxAgeMs,
+      blockMaxMs: settings.blockMaxMs,
+      isIdle: () => this.#accumulator.undoneCount === 0,
+      onOpen: () => {
+        this.#waiting.retry("memory");
+        this.#onMetadata();
+      },
     });
     this.#transactions = this.#transactionsOf(settings);
     const identity = this.#transactions ??
@@ -313,6 +333,8 @@ export class Producer {
   /** The partitions of a topic. The lookup may auto-create the topic. */
   async partitionsFor(topic: string): Promise<readonly PartitionMetadata[]> {
     const deadlineMs = this.cluster.deadline(this.#settings.blockMaxMs);
+    this.#gate.check(topic);
+    if (this.#gate.waiting !== null) await this.#gate.waiting;
     return (await this.#watch.wait(topic, deadlineMs)).partitions;
   }
 
@@ -507,10 +529,13 @@ export class Producer {
       this.#reject(draft, error);
       return null;
     }
+    this.#gate.check(draft.topic, draft.partition);
     const cause = this.#waiting.causeFor(draft.topic) ?? this.#append(draft);
     if (cause === null) return null;
     const waiting = this.#waiting.add(withCopiedBytes(draft), cause);
-    if (cause === "metadata") this.#watch.requestRefresh();
+    if (cause === "metadata" && this.#gate.waiting === null) {
+      this.#watch.requestRefresh();
+    }
     return waiting;
   }
 
@@ -532,7 +557,7 @@ export class Producer {
   #append(draft: Draft): "metadata" | "memory" | null {
     const topic = this.#watch.topic(draft.topic);
     const state = stateOfTopic(topic);
-    if (state === "unknown") return "metadata";
+    if (state === "unknown" || this.#gate.waiting !== null) return "metadata";
     if (state !== "usable") {
       this.#reject(draft, state);
       return null;
@@ -628,7 +653,9 @@ export class Producer {
 
   #onMetadata(): void {
     this.#waiting.retry("metadata");
-    if (this.#waiting.isShortOfMetadata) this.#watch.requestRefresh();
+    if (this.#waiting.isShortOfMetadata && this.#gate.waiting === null) {
+      this.#watch.requestRefresh();
+    }
     this.#sender.wake();
   }
 

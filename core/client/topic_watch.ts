@@ -50,6 +50,8 @@ export class TopicWatch {
   readonly #awaited: string[] = [];
   #refreshing: Promise<void> | null = null;
   #isWanted = false;
+  /** The callers of `nextRefresh` whose request has not begun. */
+  readonly #refreshWaiters: (() => void)[] = [];
   #failureCount = 0;
   #failure: Error | null = null;
   #unreported: Error | null = null;
@@ -175,6 +177,20 @@ export class TopicWatch {
     });
   }
 
+  /** As `requestRefresh`. Resolves when a request that begins after this call has ended, even if it failed. */
+  nextRefresh(): Promise<void> {
+    if (this.#isClosed) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#refreshWaiters.push(resolve);
+      this.requestRefresh();
+    });
+  }
+
+  /** When the last refresh succeeded, on the monotonic clock. */
+  get refreshedMs(): number {
+    return this.#lastSuccessMs;
+  }
+
   /** Refreshes if the last response is older than `metadata.max.age.ms`. */
   refreshIfOld(): void {
     const ageMs = this.#nowMs() - this.#lastSuccessMs;
@@ -184,6 +200,7 @@ export class TopicWatch {
 
   close(): void {
     this.#isClosed = true;
+    for (const resolve of this.#refreshWaiters.splice(0)) resolve();
     this.#cancelTimer?.();
     this.#cancelTimer = null;
   }
@@ -213,7 +230,10 @@ export class TopicWatch {
 
   /** Joins the request in progress if there is one. */
   #fetch(deadlineMs: number): Promise<void> {
-    this.#refreshing ??= this.#fetchOnce(deadlineMs).finally(() => {
+    if (this.#refreshing !== null) return this.#refreshing;
+    const waiters = this.#refreshWaiters.splice(0);
+    this.#refreshing = this.#fetchOnce(deadlineMs).finally(() => {
+      for (const resolve of waiters) resolve();
       this.#refreshing = null;
       this.#options.onRefresh();
       if (this.#isWanted) this.requestRefresh();

@@ -6,7 +6,7 @@
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { Cluster } from "../cluster.ts";
 import { partitionCounts } from "./group_join.ts";
-import { decodeMetadata } from "../metadata.ts";
+import { type ClusterMetadata, decodeMetadata } from "../metadata.ts";
 
 /** How often to check for missing topics. */
 const MISSING_INTERVAL_MS = 1000;
@@ -35,6 +35,8 @@ export class GroupSubscription {
   #counts: ReadonlyMap<string, number> | null = null;
   #looking: Promise<void> | null = null;
   #lookAtMs = 0;
+  /** The cached metadata that was last compared with `#counts`. */
+  #compared: ClusterMetadata | null = null;
   #hasWarned = false;
   /** The topics that existed at the first join; `null` if that is not known. */
   #firstTopics: Promise<ReadonlySet<string> | null> | null = null;
@@ -102,10 +104,27 @@ export class GroupSubscription {
 
   /** Checks for changes in the background, if a check is due. */
   look(): void {
+    if (this.#hasCachedChange()) {
+      this.#lookAtMs = Math.min(
+        this.#lookAtMs,
+        this.#nowMs() + MISSING_INTERVAL_MS,
+      );
+    }
     if (this.#nowMs() < this.#lookAtMs) return;
     if (this.#pattern === null && this.#counts === null) return;
     // A failure is retried by the next check.
     this.#lookOnce().catch(() => this.#lookLater());
+  }
+
+  /** Whether a refresh for another reason, such as a recreated topic, has shown a new partition count. */
+  #hasCachedChange(): boolean {
+    const { metadata } = this.#parts.cluster;
+    if (this.#counts === null || metadata === this.#compared) return false;
+    this.#compared = metadata;
+    return [...this.#counts].some(([topic, count]) => {
+      const cachedCount = metadata.topics.get(topic)?.partitions.length ?? 0;
+      return cachedCount > 0 && cachedCount !== count;
+    });
   }
 
   #lookOnce(): Promise<void> {

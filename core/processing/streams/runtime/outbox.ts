@@ -1,7 +1,7 @@
 // Sends the output of tasks to the cluster, and tracks each changelog's offset and the
 // first record that could not be written.
 
-import type { Producer } from "../../../client/producer.ts";
+import { bulkAccessOf, type Producer } from "../../../client/producer.ts";
 import { deliveryFailureText } from "../../../client/producer/producer_batch.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { DeliveryCallback } from "../../../client/producer/producer_record.ts";
@@ -17,6 +17,7 @@ interface Written {
 
 export class Outbox {
   readonly #producer: Producer;
+  readonly #partitionCount: (topic: string) => number;
   readonly #written = new Map<string, Written[]>();
   readonly #onRecord: DeliveryCallback = (error) => {
     if (error !== null) this.#failure ??= located(error);
@@ -29,6 +30,7 @@ export class Outbox {
 
   constructor(producer: Producer) {
     this.#producer = producer;
+    this.#partitionCount = bulkAccessOf(producer).partitionCount;
   }
 
   /** Why a record was not written; `null` if all is well. */
@@ -74,8 +76,8 @@ export class Outbox {
   withPartitionCount(topic: string, use: (count: number) => void): void {
     const waiting = this.#asking.get(topic);
     if (waiting !== undefined) return void waiting.push(use);
-    const known = this.#producer.cluster.metadata.topics.get(topic);
-    if (known?.partitions.length) return use(known.partitions.length);
+    const count = this.#partitionCount(topic);
+    if (count > 0) return use(count);
     this.#pause = this.#ask(topic, [use]);
     this.#responded = Promise.all([this.#responded, this.#pause]).then(
       () => {},
