@@ -1,7 +1,8 @@
 // A broker's HTTP server, and the routes that need no authentication:
 //
-//   /livez     whether it still responds, from the event loop that serves clients
-//   /readyz    whether it serves: 503 with the reason if it does not
+//   /livez           whether it still responds, from the event loop that serves clients
+//   /readyz          whether it serves: 503 with the reason if it does not
+//   /readyz?in-sync  whether it has caught up since its start, so that the next node may stop
 //
 // They respond from the beginning of startup, so that an operator can see why a broker
 // is not ready. All other routes are in guarded_routes.ts, which is loaded on first
@@ -21,9 +22,15 @@ import {
   type HttpServer,
   startHttpServer,
 } from "../../platform/http/http_server.ts";
+import { isOwnHost } from "../../platform/http/site_guard.ts";
 import type { ListenerTls } from "../auth/listener_tls.ts";
 import type { GuardedRoutes } from "./guarded_routes.ts";
 import type { Served } from "../api/feature.ts";
+import {
+  catchUpObstacle,
+  localObstacle,
+  servingObstacle,
+} from "./readiness.ts";
 
 /** Why a broker does not serve, in each phase of its lifecycle. */
 const OBSTACLES = {
@@ -48,6 +55,8 @@ export class MonitorServer {
   readonly #servers: HttpServer[] = [];
   #served: Served | null = null;
   #routes: GuardedRoutes | null = null;
+  /** Never reset: otherwise one node's failure could take all others out of a load balancer. */
+  #hasCaughtUp = false;
 
   constructor(
     private readonly host: Host,
@@ -130,8 +139,11 @@ export class MonitorServer {
   ): Promise<HttpReply> {
     if (request.path === "/livez" || request.path === "/readyz") {
       expectMethod(request, "GET");
-      return request.path === "/livez"
-        ? plainReply(200, "alive")
+      if (request.path === "/livez") return plainReply(200, "alive");
+      return request.query.has("in-sync")
+        ? this.#readiness((served) =>
+          this.#inSyncObstacle(served, request, listener)
+        )
         : this.#readiness();
     }
     const { GuardedRoutes } = await import("./guarded_routes.ts");
@@ -151,7 +163,24 @@ export class MonitorServer {
     ];
   }
 
-  #readiness(): HttpReply {
+  #inSyncObstacle(
+    served: Served,
+    { headers }: HttpRequest,
+    { kind }: HttpListener,
+  ): string | null {
+    if (this.#hasCaughtUp) return localObstacle(served);
+    // Such a client can read the names in /metrics too.
+    const namesTopics = served.broker.config["http.metrics.open"] ||
+      kind === "local" && isOwnHost(headers.get("host") ?? null, []);
+    const obstacle = servingObstacle(served) ??
+      catchUpObstacle(served, namesTopics);
+    this.#hasCaughtUp = obstacle === null;
+    return obstacle;
+  }
+
+  #readiness(
+    obstacleOf: (served: Served) => string | null = servingObstacle,
+  ): HttpReply {
     const obstacle = OBSTACLES[this.phase] ?? obstacleOf(this.#served!);
     return plainReply(obstacle === null ? 200 : 503, obstacle ?? "ready");
   }
@@ -164,17 +193,4 @@ function namingKey(error: unknown): never {
     `${error.message}: name another address in http.listeners, or another --console-port`,
     { cause: error },
   );
-}
-
-/** Why a broker that has started does not serve; `null` if it does. */
-function obstacleOf(
-  { broker: { cluster, host, listenerTls }, session }: Served,
-): string | null {
-  if (host.clock.monotonicMs() > session.livesUntilMs) {
-    return "The coordinator has been unreachable for so long that other " +
-      "brokers may have taken over leadership.";
-  }
-  return !cluster.isFenced && cluster.image.brokers.has(cluster.brokerId)
-    ? listenerTls.expiryProblem(host.clock.wallMs())
-    : "The broker is not registered in its cluster.";
 }

@@ -90,7 +90,7 @@ super.users: "User:kq-node{{ range .Values.scram.superUsers }};User:{{ . }}{{ en
 {{/* The kubelet can reach the HTTP port only if it is open to other pods. */}}
 {{- define "kq.probe" -}}
 {{- if .open -}}
-httpGet: { path: {{ .path }}, port: http }
+httpGet: { path: {{ quote .path }}, port: http }
 {{- else -}}
 exec: { command: [wget, -qO-, "http://127.0.0.1:9404{{ .path }}"] }
 {{- end }}

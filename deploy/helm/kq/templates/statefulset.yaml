@@ -95,7 +95,7 @@ spec:
             failureThreshold: 120
           livenessProbe: {{- include "kq.probe" (dict "open" .Values.metrics.enabled "path" "/livez") | nindent 12 }}
             failureThreshold: 6
-          readinessProbe: {{- include "kq.probe" (dict "open" .Values.metrics.enabled "path" "/readyz") | nindent 12 }}
+          readinessProbe: {{- include "kq.probe" (dict "open" .Values.metrics.enabled "path" "/readyz?in-sync") | nindent 12 }}
             periodSeconds: 5
           resources: {{ toJson .Values.resources }}
           securityContext:
