@@ -187,7 +187,8 @@ export function joiningProperties(
   return withLines(model, lines, false).replace(
     settingPattern("bootstrap.users.dir"),
     "",
-  ).replace(settingPattern("broker.rack"), "");
+  ).replace(settingPattern("broker.rack"), "")
+    .replace(settingPattern("broker.machine"), "");
 }
 
 /** A node's file from a lost cluster, for the cluster that replaces it. */

@@ -199,9 +199,10 @@ async function inherit(
     );
   }
   if (model.folder === node.folder) return text;
-  if (settings.has("broker.rack")) {
+  for (const key of ["broker.rack", "broker.machine"]) {
+    if (!settings.has(key)) continue;
     note(
-      `warning: node ${model.id} has a broker.rack: set one in the new server.properties too`,
+      `warning: node ${model.id} has a ${key}: set one in the new server.properties too`,
     );
   }
   if (settings.get("listeners")?.split("://").length !== 3) {

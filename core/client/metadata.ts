@@ -27,6 +27,8 @@ export interface ClusterNode {
   readonly host: string;
   readonly port: number;
   readonly rack: string | null;
+  /** The `broker.machine` of a kq broker, if it is set. Only `describeCluster` reports it. */
+  readonly machine?: string;
 }
 
 export interface PartitionMetadata extends TopicPartition {

@@ -37,7 +37,13 @@ export const describeCluster = serve(
       const { image } = broker.cluster;
       const live = brokersFor(broker, listenerName).map((
         { nodeId, ...rest },
-      ) => ({ brokerId: nodeId, ...rest, isFenced: false }));
+      ) => ({
+        brokerId: nodeId,
+        ...rest,
+        isFenced: false,
+        machine:
+          request.includeMachines && image.brokers.get(nodeId)?.machine || "",
+      }));
       const offline = fenced.flatMap(({ id, endpoints, rack }) =>
         endpoints.filter(({ listener }) =>
           listener === listenerName && !image.brokers.has(id)

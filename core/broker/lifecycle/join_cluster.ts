@@ -102,6 +102,7 @@ export async function joinCluster(
     controlTimeoutMs: () =>
       instance.configuration.config["controller.socket.timeout.ms"],
     rack: config["broker.rack"],
+    machine: config["broker.machine"] ?? undefined,
     directories: {
       paths: dataDirectories(config),
       cordoned: instance.options.config[CORDONED_KEY],

@@ -60,6 +60,7 @@ export async function describeCluster(
     const response = await cluster.callAny(DESCRIBE_CLUSTER, {
       includeClusterAuthorizedOperations: options.includeAuthorizedOperations ??
         false,
+      includeMachines: true,
     }, options);
     const error = errorOfCode(response.errorCode, response.errorMessage);
     if (error !== null) throw error;
@@ -68,11 +69,12 @@ export async function describeCluster(
       clusterId: response.clusterId,
       controllerId: response.controllerId,
       nodes: response.brokers
-        .map(({ brokerId, host, port, rack }) => ({
+        .map(({ brokerId, host, port, rack, machine }) => ({
           id: brokerId,
           host,
           port,
           rack,
+          ...machine !== "" && { machine },
         }))
         .sort((a, b) => a.id - b.id),
       authorizedOperations: bits === NO_OPERATIONS ? null : bits,

@@ -100,6 +100,7 @@ const NOT_SHOWN_THERE = [
   "new.replicas.enable",
   "producer.id.max.count",
   ...Object.keys(brokerRowsRepair),
+  "broker.machine",
   "brokers.per.machine",
   "replica.alter.log.dirs.io.max.bytes.per.second",
   ...Object.keys(clientRowsPem),

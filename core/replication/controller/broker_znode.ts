@@ -96,6 +96,7 @@ export class BrokerZnode {
     return {
       endpoints: this.#endpoints,
       rack,
+      machine: this.#options.machine,
       features: {
         [STREAMS_FEATURE]: { minVersion: 1, maxVersion: 1 },
         ...features,

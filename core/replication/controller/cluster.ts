@@ -51,6 +51,7 @@ export interface ClusterOptions {
   /** The advertised addresses, each with its listener. */
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack?: string | null;
+  readonly machine?: string;
   readonly directories?: BrokerDirectories;
   /** Reads the registered brokers that an image lacks. They count for placement, as in KRaft; none if omitted. */
   readonly offlineBrokers?: (

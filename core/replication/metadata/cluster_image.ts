@@ -22,6 +22,8 @@ export interface BrokerImage {
   readonly epoch: number;
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack: string | null;
+  /** `broker.machine`; missing if it is not set. */
+  readonly machine?: string;
   /** Whether it runs kq, which watches the znodes itself. */
   readonly isKq?: boolean;
   /** Missing if the broker does not report it: Apache Kafka and older kq. */

@@ -1,8 +1,9 @@
 // Failure domains: the brokers of one rack or, if racks are unknown, of one machine.
 //
-// A machine is identified by the host names of its brokers' listeners. Brokers behind
-// one load balancer look like one machine; since all of them do, they are placed as if
-// on separate machines, except for those that `brokers.per.machine` runs from one file.
+// A machine is identified by `broker.machine`, or else by the host names of its brokers'
+// listeners. Brokers behind one load balancer look like one machine. If all brokers are on
+// one machine, they are placed as if on separate machines, except for those that
+// `brokers.per.machine` runs from one file.
 
 import {
   BROKER_ID_STEP,
@@ -13,7 +14,10 @@ export interface BrokerPlaces {
   readonly kind: "rack" | "machine";
   /** By broker id: a string that is equal for the brokers of one failure domain. */
   readonly of: ReadonlyMap<number, string>;
-  /** The same text for brokers that run from one file, by their ids. */
+  /**
+   * By broker id: a string that is equal for brokers that fail together inside a domain.
+   * They run from one file or, in a rack, have the same `broker.machine`.
+   */
   readonly nodeOf: ReadonlyMap<number, string>;
 }
 
@@ -21,6 +25,7 @@ export interface BrokerPlaces {
 export interface PlacedBroker {
   readonly id: number;
   readonly rack: string | null;
+  readonly machine?: string;
   readonly endpoints: readonly {
     readonly host: string;
     readonly port: number;
@@ -35,11 +40,34 @@ export function placesOf(brokers: readonly PlacedBroker[]): BrokerPlaces {
   // With only some racks known, none is taken into account, as in Kafka.
   const racks = new Set(brokers.map(({ rack }) => rack));
   if (racks.has(null) || (racks.size === 1 && hasSharedNodes)) {
-    const hasOneHost = new Set(brokers.map(hostsOf)).size === 1;
-    const of = hasSharedNodes && hasOneHost ? nodeOf : byId(hostsOf);
+    const hasOneMachine = new Set(brokers.map(machineOf)).size === 1;
+    const of = hasSharedNodes && hasOneMachine ? nodeOf : byId(machineOf);
     return { kind: "machine", of, nodeOf };
   }
-  return { kind: "rack", of: byId(({ rack }) => rack!), nodeOf };
+  return {
+    kind: "rack",
+    of: byId(({ rack }) => rack!),
+    nodeOf: byId((broker) =>
+      broker.machine === undefined
+        ? nodeKey(broker)
+        : `${broker.rack} ${machineOf(broker)}`
+    ),
+  };
+}
+
+/** A string that is equal for the brokers of one machine. */
+export function machineOf(broker: PlacedBroker): string {
+  return broker.machine?.toLowerCase() ?? hostsOf(broker);
+}
+
+/** Whether brokers with the same `broker.machine` claim different racks, which then fail together. */
+export function hasMachineInSeveralRacks(
+  brokers: readonly PlacedBroker[],
+): boolean {
+  const named = brokers.filter(({ machine }) => machine !== undefined);
+  return Map.groupBy(named, machineOf).values().some((sharing) =>
+    sharing.some(({ rack }) => rack !== sharing[0].rack)
+  );
 }
 
 /** Over how many failure domains and nodes brokers are spread. One without a node counts by itself. */
@@ -64,7 +92,7 @@ export function nodesOf<T extends PlacedBroker>(brokers: readonly T[]): T[][] {
 }
 
 /** The address and id of the node's first broker. Ids alone could match by chance. */
-function nodeKey(broker: PlacedBroker): string {
+export function nodeKey(broker: PlacedBroker): string {
   const index = Math.floor(broker.id / BROKER_ID_STEP);
   const firstPort = Math.min(...broker.endpoints.map(({ port }) => port)) -
     index * PORT_STEP;

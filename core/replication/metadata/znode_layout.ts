@@ -103,6 +103,8 @@ export class LayoutError extends Error {
 export interface BrokerRegistration {
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack: string | null;
+  /** `broker.machine`; missing if it is not set. */
+  readonly machine?: string;
   readonly features: Readonly<Record<string, FeatureRange>>;
   /** Whether it runs kq; other brokers ignore this field. */
   readonly isKq?: boolean;
@@ -134,6 +136,7 @@ export function encodeBroker(
     version: 5,
     timestamp: String(timestampMs),
     ...(registration.isKq === true ? { kq: 1 } : {}),
+    ...(registration.machine && { kq_machine: registration.machine }),
     ...(directories && { kq_log_dirs: directories }),
     ...(start && {
       kq_start: {
@@ -166,6 +169,7 @@ export function parseBroker(
   return {
     endpoints,
     rack: typeof json.rack === "string" ? json.rack : null,
+    ...(typeof json.kq_machine === "string" && { machine: json.kq_machine }),
     features: Object.fromEntries(features),
     ...(json.kq === undefined ? {} : { isKq: true }),
     ...(json.kq_start === undefined

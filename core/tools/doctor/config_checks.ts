@@ -14,7 +14,7 @@ import { startProblems } from "./start_check.ts";
  * files, and its part in a reassignment.
  */
 const OWN_KEYS = [
-  /^(broker\.(id|rack)|node\.id|process\.roles|zookeeper\.connect)$/,
+  /^(broker\.(id|rack|machine)|node\.id|process\.roles|zookeeper\.connect)$/,
   /^controller\.quorum\.auto\.join\.enable$/,
   /^new\.replicas\.enable$/,
   /(^|\.)(listeners|port|host|host\.name|dirs?|location|file|throttled\.rate)$/,

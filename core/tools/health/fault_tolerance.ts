@@ -2,11 +2,13 @@
 //
 // To survive means that every partition still accepts `acks=all`, and the metadata quorum
 // keeps its majority. The failure domains are racks, or machines if some broker has no
-// rack.
+// rack or one machine is in several racks.
 
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import type { ClusterNode } from "../../client/metadata.ts";
 import {
+  hasMachineInSeveralRacks,
+  machineOf,
   nodesOf,
   placesOf,
 } from "../../replication/metadata/failure_domains.ts";
@@ -42,7 +44,7 @@ export function faultTolerance(
   { brokers, voters, isQuorumDown = false, partitions, minInSync }: {
     readonly brokers: readonly Pick<
       ClusterNode,
-      "id" | "host" | "port" | "rack"
+      "id" | "host" | "port" | "rack" | "machine"
     >[];
     readonly voters: readonly Voter[];
     /** Its voters are unknown then, and it survives nothing. */
@@ -52,11 +54,12 @@ export function faultTolerance(
   },
 ): FaultTolerance {
   const placed = brokers.map((each) => ({ ...each, endpoints: [each] }));
-  const { kind, of: places } = placesOf(placed);
+  const places = placesOf(placed);
+  const kind = hasMachineInSeveralRacks(placed) ? "machine" : places.kind;
   // Placement may treat the nodes of one host as machines, but they fail together.
   const of = kind === "rack"
-    ? places
-    : new Map(brokers.map(({ id, host }) => [id, host.toLowerCase()]));
+    ? places.of
+    : new Map(placed.map((each) => [each.id, machineOf(each)]));
   const nodes = nodesOf(placed);
   const firstIds = new Map(
     nodes.flatMap((node) => node.map(({ id }) => [id, node[0].id])),
@@ -94,6 +97,7 @@ export function faultTolerance(
     });
   }
   const domainCount = new Set(of.values()).size;
+  const innerCount = new Set(places.nodeOf.values()).size;
   return {
     domainKind: kind,
     domainCount,
@@ -105,7 +109,7 @@ export function faultTolerance(
       ),
     sharingDomain: partitions.filter(({ replicas }) =>
       isCrowded(replicas, domainOf, domainCount) ||
-      isCrowded(replicas, nodeOf, nodes.length)
+      isCrowded(replicas, (id) => places.nodeOf.get(id) ?? `${id}`, innerCount)
     ),
   };
 }

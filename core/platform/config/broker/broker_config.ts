@@ -55,6 +55,15 @@ export const brokerRowsUsed = {
     importance: "medium",
     doc: "Whether broker ids may be generated automatically.",
   },
+  "broker.machine": {
+    type: "string",
+    default: null,
+    importance: "low",
+    doc:
+      "Name of the machine that runs this broker's container or virtual machine. " +
+      "Health and replica placement assume that brokers with the same name fail together. " +
+      "By default, the advertised host names identify the machine.",
+  },
   "broker.rack": {
     type: "string",
     default: null,

@@ -4,6 +4,7 @@
 // came with Kafka 4.
 
 import { type Infer, message } from "../schema.ts";
+import { KQ_TAG, kqFlag } from "./share_extensions.ts";
 
 export const describeClusterRequest = message({
   key: 60,
@@ -15,6 +16,8 @@ export const describeClusterRequest = message({
     /** 1 brokers, 2 controllers. */
     endpointType: { type: "int8", since: 1, default: 1 },
     includeFencedBrokers: { type: "bool", since: 2 },
+    /** kq's own. */
+    includeMachines: kqFlag,
   },
 });
 
@@ -37,6 +40,8 @@ export const describeClusterResponse = message({
         port: "int32",
         rack: { type: "string", nullableSince: 0, default: null },
         isFenced: { type: "bool", since: 2 },
+        /** kq's own, on request: the `broker.machine` of a live broker. */
+        machine: { type: "string", tag: KQ_TAG, default: "" },
       },
     },
     /** One bit per operation; -2147483648 if not requested. */
