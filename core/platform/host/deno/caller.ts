@@ -5,7 +5,9 @@
 // groups, but only an interactive shell ignores Ctrl-Z as well.
 
 import type { Caller } from "../host.ts";
+import { isWindows } from "./system.ts";
 
+const SHELL = /^(|ba|da|z|k|c|tc|fi)sh$/;
 /** Programs that only run the command in their arguments. */
 const WRAPPER = /^(sudo|doas|runuser|timeout|time|xargs|watch|npm exec.*)$/;
 /** The wrappers that do so through `sh -c`. */
@@ -31,6 +33,8 @@ interface ProcessStatus {
 
 /** Who started this process. */
 export function findCaller(): Caller {
+  // A batch file runs in the same process as the prompt that started it.
+  if (isWindows()) return "script";
   try {
     return Deno.build.os === "linux" ? callerByProc() : callerByPs();
   } catch {
@@ -90,19 +94,54 @@ function statusOf(id: number): ProcessStatus {
   };
 }
 
-/** Without /proc, only the process groups decide. */
+/** A line of `ps`. */
+interface ListedProcess
+  extends Pick<ProcessStatus, "id" | "parentId" | "group" | "foregroundGroup"> {
+  /** The command line, without the program's folder or the dash of a login shell. */
+  readonly command: string;
+}
+
+/** Apple's `ps` does not report ignored signals, so a shell's command line shows whether it is interactive. */
 export function callerByPs(): Caller {
-  const [[group, foregroundGroup], [parentGroup, parentForegroundGroup]] = [
-    Deno.pid,
-    Deno.ppid,
-  ].map((id) => {
-    const args = ["-o", "pgid=", "-o", "tpgid=", "-p", `${id}`];
-    const { stdout } = new Deno.Command("/bin/ps", { args }).outputSync();
-    return new TextDecoder().decode(stdout).trim().split(/\s+/).map(Number);
-  });
-  if (!(foregroundGroup > 0)) return "script";
-  if (group !== parentGroup && foregroundGroup === parentForegroundGroup) {
+  const listed = listProcesses();
+  const parentOf = ({ parentId }: ListedProcess) => listed.get(parentId)!;
+  const nameOf = (command = ""): string => /^(npm exec|\S*)/.exec(command)![0];
+  const passesOn = ({ command, parentId }: ListedProcess): boolean => {
+    const [name, above] = [nameOf(command), listed.get(parentId)?.command];
+    return (SHELL.test(name) && command === above) || WRAPPER.test(name) ||
+      (name === "sh" && SHELL_WRAPPER.test(nameOf(above)));
+  };
+  const own = listed.get(Deno.pid)!;
+  if (!(own.foregroundGroup > 0)) return "script";
+  let job = own, parent = parentOf(own);
+  while (passesOn(parent)) [job, parent] = [parent, parentOf(parent)];
+  const [name, ...words] = parent.command.split(" ");
+  // An option's value may contain spaces, so all words after such an option count as its value.
+  const operand = words.find((word) =>
+    !/^[-+]/.test(word) || OPTION_WITH_VALUE.test(word)
+  );
+  const isInteractive = SHELL.test(name) && parent.group === parent.id &&
+    (operand === undefined || operand.startsWith("--"));
+  // `bash <FILE` has no operands either, but its commands do not read the terminal.
+  const isTyped = job.group === parent.group
+    ? isInteractive && Deno.stdin.isTerminal()
+    : isInteractive || job === own;
+  if (isTyped && job.foregroundGroup === parent.foregroundGroup) {
     return "person";
   }
-  return group === foregroundGroup ? "script" : "background";
+  return own.group === own.foregroundGroup ? "script" : "background";
+}
+
+function listProcesses(): Map<number, ListedProcess> {
+  const columns = ["pid", "ppid", "pgid", "tpgid", "args"];
+  const args = ["-A", "-ww", ...columns.flatMap((name) => ["-o", `${name}=`])];
+  const { stdout } = new Deno.Command("/bin/ps", { args }).outputSync();
+  return new Map(
+    new TextDecoder().decode(stdout).trim().split("\n").map((line) => {
+      const words = line.trim().split(/\s+/);
+      const [id, parentId, group, foregroundGroup] = words.map(Number);
+      const command = words.slice(4).join(" ").replace(/^(\S*\/|-)/, "");
+      return [id, { id, parentId, group, foregroundGroup, command }];
+    }),
+  );
 }

@@ -23,6 +23,12 @@ const LINES: { readonly [line: string]: Caller } = {
   "echo $(bash -c 'timeout 60 ./kq | cat')": "background",
   ...existsSync("/bin/ps") && {
     "./kq callerByPs | cat": "person",
+    "echo $(./kq callerByPs)": "person",
+    "echo $(./kq callerByPs | cat)": "person",
+    "timeout 60 ./kq callerByPs | cat": "person",
+    "echo $(bash -c './kq callerByPs | cat')": "script",
+    "bash <<<'./kq callerByPs'": "script",
+    "bash -c 'timeout 60 ./kq callerByPs | cat'": "background",
     "bash -c './kq callerByPs | cat'": "script",
   },
 };
