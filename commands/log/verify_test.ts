@@ -15,6 +15,7 @@ import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { simHost } from "../../core/testing/sim/host.ts";
 import { readTar } from "../../core/testing/tar.ts";
 import { commands } from "../mod.ts";
+import { folderOf } from "../../core/platform/host/paths.ts";
 
 const TAR = new URL("../../testdata/log/kafka-data.tar.gz", import.meta.url);
 
@@ -222,4 +223,22 @@ Deno.test("log verify names the offsets of a missing segment", async () => {
     await verify(),
     new RegExp(`rolled-0 has no segment for offsets ${from} to 999999:`),
   );
+});
+
+Deno.test("log verify and log dump skip the files of macOS's Finder", async () => {
+  const sim = simHost(1);
+  const { host } = sim;
+  for (const { path, bytes } of readTar(gunzipSync(Deno.readFileSync(TAR)))) {
+    writeFile(host.disk, `/${path}`, bytes);
+  }
+  const folder = folderOf(
+    sim.disk.paths().find((path) => path.includes("/rolled-0/"))!,
+  );
+  for (const name of [".DS_Store", `._${"0".repeat(20)}.log`]) {
+    writeFile(host.disk, `${folder}/${name}`, new Uint8Array(100).fill(7));
+  }
+  for (const verb of ["verify", "dump"]) {
+    const options = { host, process: new FakeProcess(), table: commands };
+    equal(await sim.run(() => run(["log", verb, folder], options)), 0, verb);
+  }
 });

@@ -98,3 +98,8 @@ export function parseFileOffset(
   const offset = Number(digits);
   return Number.isSafeInteger(offset) ? offset : null;
 }
+
+/** Whether macOS or Windows has put a file into a folder for its own use. */
+export function isDesktopFile(name: string): boolean {
+  return /^(\._.*|\.DS_Store|Thumbs\.db|desktop\.ini)$/.test(name);
+}

@@ -40,7 +40,7 @@ import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { BatchRow, DumpRow, RecordRow } from "./dump_rows.ts";
 import { LeaderEpochs } from "../leader_epochs.ts";
 import { OFFSET_ENTRY_BYTES } from "../index/offset_index.ts";
-import { parseFileOffset } from "../partition_files.ts";
+import { isDesktopFile, parseFileOffset } from "../partition_files.ts";
 import {
   parsePartitionMetadata,
   PARTITION_METADATA,
@@ -80,7 +80,9 @@ export function canDump(path: string): boolean {
 
 /** The files of a partition's folder that can be dumped, sorted. */
 export function dumpableFiles(disk: Disk, folder: string): string[] {
-  return disk.list(folder).filter(canDump).map((name) => `${folder}/${name}`);
+  return disk.list(folder).filter((name) =>
+    canDump(name) && !isDesktopFile(name)
+  ).map((name) => `${folder}/${name}`);
 }
 
 /**

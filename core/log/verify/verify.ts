@@ -17,7 +17,7 @@ import {
 } from "../segment/batch_summary.ts";
 import { dumpFile } from "./dump.ts";
 import type { DumpRow, ProducerRow } from "./dump_rows.ts";
-import { parseFileOffset } from "../partition_files.ts";
+import { isDesktopFile, parseFileOffset } from "../partition_files.ts";
 import { PARTITION_METADATA } from "../partition_metadata.ts";
 import { LEADER_EPOCH_CHECKPOINT } from "../partition_state_files.ts";
 import { REMOTE_CHECKPOINT } from "../remote/remote_checkpoint.ts";
@@ -153,7 +153,7 @@ class Verifier {
     this.#withRecords = options.withRecords ?? true;
     this.#recoveryPoint = options.recoveryPoint ?? 0;
     this.#logStartOffset = options.logStartOffset ?? Infinity;
-    this.#names = disk.list(folder);
+    this.#names = disk.list(folder).filter((name) => !isDesktopFile(name));
   }
 
   run(): Verified {
