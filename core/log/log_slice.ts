@@ -46,7 +46,7 @@ export class LogSlice implements RecordSource, RangeOrigin {
       isReadOnce: this.isReadOnce,
       origin: this,
     };
-    return this.#range = this.#file.isQueued(range) ? undefined : range;
+    return this.#range = this.#file.canOpenByPath(range) ? range : undefined;
   }
 
   get currentPath(): string | null {
@@ -54,7 +54,7 @@ export class LogSlice implements RecordSource, RangeOrigin {
     const range = this.#range;
     // Until the rename is carried out, the new name may still be another file's.
     const isMoving = range !== undefined && path !== range.path &&
-      this.#file.isQueued({ ...range, path });
+      !this.#file.canOpenByPath({ ...range, path });
     return isRemoved || isMoving ? null : path;
   }
 

@@ -19,7 +19,7 @@ import type { CreateTopicOptions } from "../../replication/controller/cluster.ts
 
 interface AutoCreator extends TopicMaker {
   readonly host: Pick<Host, "clock">;
-  readonly logDirs: Pick<LogDirs, "ignoresCase">;
+  readonly logDirs: Pick<LogDirs, "ignoresCase" | "topicNameProblem">;
   readonly partitions: Pick<Partitions, "creation">;
 }
 
@@ -79,7 +79,10 @@ export class AutoCreation {
       return ErrorCode.INVALID_REPLICATION_FACTOR;
     }
     const names = [...cluster.image.topics.keys(), ...this.#creating];
-    if (collidingNames(name, names, logDirs.ignoresCase).length > 0) {
+    if (
+      collidingNames(name, names, logDirs.ignoresCase).length > 0 ||
+      logDirs.topicNameProblem(name) !== null
+    ) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
     if (!this.#creating.has(name) && takeQuota(config["num.partitions"])) {

@@ -179,7 +179,7 @@ function checkName(
   taken: Set<string>,
 ): void {
   const { ignoresCase } = broker.logDirs;
-  checkNewTopicName(name, broker.cluster.image, ignoresCase);
+  checkNewTopicName(name, broker.cluster.image, broker.logDirs);
   const collisions = collidingNames(name, taken, ignoresCase);
   if (collisions.length > 0) {
     throw new KafkaError(

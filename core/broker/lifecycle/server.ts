@@ -8,6 +8,7 @@ import type { BrokerOptions, RunningBroker } from "./broker_options.ts";
 import { undoStartup } from "./shutdown.ts";
 import { startUp } from "./startup.ts";
 import { RestartForRecovery } from "./join_coordinator.ts";
+import { WARN } from "../../platform/base/logger.ts";
 
 /**
  * Starts a broker; resolves when it serves.
@@ -20,6 +21,13 @@ export async function startBroker(
   given: BrokerOptions,
 ): Promise<RunningBroker> {
   const host = withDiskWriters(given.host, dataDirectories(given.config));
+  if (host.disk.hasWindowsRules) {
+    given.logger(
+      "A log directory is on a Windows drive. Use this broker only for development: " +
+        "it waits for each disk call, and a power failure may lose flushed records",
+      WARN,
+    );
+  }
   const options = { ...given, host };
   let instance = new BrokerInstance(options);
   let isStopping = false;

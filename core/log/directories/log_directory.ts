@@ -62,6 +62,7 @@ import { DirectoryCheckpoints } from "./directory_checkpoints.ts";
 import { LogRemovals, removeIfThere } from "./log_removals.ts";
 import { DirectoryManifest } from "../manifest/directory_manifest.ts";
 import { unmarkedCheckpoints } from "../manifest/manifest_file.ts";
+import { folderNameProblem } from "./disk_probes.ts";
 
 export type { CheckpointKind };
 
@@ -232,7 +233,7 @@ export class LogDirectory {
   /** Creates the log of a new partition. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   create(options: NewLog): PartitionLog {
     const name = partitionName(options.topic, options.partition);
-    this.#checkUnused(name);
+    this.#checkUsable(options);
     const log = this.state.guard(() =>
       createLog(
         this.#environment,
@@ -247,13 +248,17 @@ export class LogDirectory {
 
   /** Creates the future log for a move from another directory. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   createFuture(options: NewLog): PartitionLog {
-    this.#checkUnused(partitionName(options.topic, options.partition));
+    this.#checkUsable(options);
     return this.state.guard(() => this.futures.create(options));
   }
 
   /** A new log never reuses a folder. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
-  #checkUnused(name: string): void {
+  #checkUsable({ topic, partition }: TopicPartition): void {
     const { disk } = this.#options.host;
+    // The controller's disk may allow more names than this one.
+    const problem = folderNameProblem(disk, this.path, topic);
+    if (problem !== null) throw new KafkaError("KAFKA_STORAGE_ERROR", problem);
+    const name = partitionName(topic, partition);
     const path = `${this.path}/${name}`;
     const isUsed = this.state.guard(() =>
       disk.stat(path)?.isDirectory === true && disk.list(path).length > 0
@@ -329,7 +334,7 @@ export class LogDirectory {
     const { host: { disk }, report } = this.#options;
     const name = partitionName(wanted.topic, wanted.partition);
     const path = `${this.path}/${name}`;
-    this.#checkUnused(name);
+    this.#checkUsable(wanted);
     this.removals.closeRetired(retired);
     const log = this.state.guardWhole(() => {
       removeIfThere(disk, `${retired.place.path}/${RENEWED_LOG}`);

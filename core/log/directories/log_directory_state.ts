@@ -116,12 +116,13 @@ export class LogDirectoryState {
 }
 
 /**
- * Whether a failed call has changed nothing and may work later: a full disk, or too many
- * open files. This is never true of a failed fsync (see `finalSync`).
+ * Whether a failed call has changed nothing and may work later: a full disk, too many
+ * open files, or a file that another program holds. This is never true of a failed fsync (see `finalSync`).
  */
 export function isTransient(error: unknown): boolean {
   return error instanceof HostError &&
-    (error.kind === "noSpace" || error.kind === "tooManyFiles");
+    (error.kind === "noSpace" || error.kind === "tooManyFiles" ||
+      error.kind === "busy");
 }
 
 /** The error for writes that a slow disk keeps waiting. */

@@ -32,6 +32,7 @@ import {
   limitProducers,
 } from "../producers/producer_expiry.ts";
 import { isCordonedDirectory } from "../../platform/config/broker/cordoned_directories.ts";
+import { folderNameProblem } from "./disk_probes.ts";
 
 /** Replaces a `producer.id.expiration.check.interval.ms` below 1, which would keep the broker busy. */
 const PRODUCER_CHECK_MS =
@@ -209,6 +210,14 @@ export class LogDirs {
   /** Whether the file system of some directory ignores case, as macOS does by default. */
   get ignoresCase(): boolean {
     return this.#directories.some((directory) => directory.ignoresCase);
+  }
+
+  /** Why some directory cannot hold the logs of a new topic; `null` if all can. */
+  topicNameProblem(topic: string): string | null {
+    const { disk } = this.#options.host;
+    return this.#directories.filter(({ state }) => state.isOnline)
+      .map(({ path }) => folderNameProblem(disk, path, topic))
+      .find((problem) => problem !== null) ?? null;
   }
 
   log(topic: string, partition: number): PartitionLog | undefined {

@@ -210,9 +210,10 @@ export class PooledFile {
     return isQueued ? file.lastQueued : null;
   }
 
-  /** See `Disk.isQueued`. */
-  isQueued(range: FileRange): boolean {
-    return this.#pool.disk.isQueued?.(range) ?? false;
+  /** Whether a range may be read through another descriptor, as sendfile does. */
+  canOpenByPath(range: FileRange): boolean {
+    const { disk } = this.#pool;
+    return !disk.hasWindowsRules && !disk.isQueued?.(range);
   }
 
   truncate(sizeBytes: number): void {

@@ -13,12 +13,20 @@ import type {
 import type { DirectoryWriter } from "./directory_writer.ts";
 import { QueuedDirectory } from "./queued_directory.ts";
 import { isWithin } from "../../platform/host/paths.ts";
+import { isOnWindowsDrive } from "../directories/disk_probes.ts";
+import { WindowsDisk } from "../../platform/host/windows/disk.ts";
 
-/** The host with a `QueuedDisk` for these log directories; the same host if it has one. */
+/**
+ * The host with a `QueuedDisk` for these log directories, or with a `WindowsDisk` if one of them
+ * is on a Windows drive; the same host if it has either.
+ */
 export function withDiskWriters<H extends Host>(
   host: H,
   directories: readonly string[],
 ): H {
+  if (directories.some((path) => isOnWindowsDrive(host, path))) {
+    return { ...host, disk: new WindowsDisk(host.disk) };
+  }
   return host.disk.startThread === undefined
     ? host
     : { ...host, disk: new QueuedDisk(host, directories) };

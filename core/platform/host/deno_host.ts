@@ -9,13 +9,15 @@ import type { Host } from "./host.ts";
 import { loadKerberos } from "./linux/kerberos/load.ts";
 import { monotonicMs } from "./linux/clock.ts";
 import { speedUpClock, systemHost } from "./system_host.ts";
+import { isWindows } from "./deno/system.ts";
+import { WindowsDisk } from "./windows/disk.ts";
 
 /** This machine. */
 export function denoHost(): Host {
   speedUpClock(monotonicMs);
   return {
     ...systemHost,
-    disk: new DenoDisk(
+    disk: isWindows() ? new WindowsDisk(new DenoDisk()) : new DenoDisk(
       usesWorkers() ? (events) => new DenoDiskThread(events) : undefined,
     ),
     net: new DenoNet(),

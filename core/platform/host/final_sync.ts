@@ -13,7 +13,9 @@ export async function finalSync(sync: () => Promise<void>): Promise<void> {
   try {
     await sync();
   } catch (error) {
-    if (!(error instanceof HostError) || error.kind !== "noSpace") throw error;
+    if (
+      !(error instanceof HostError) || !["noSpace", "busy"].includes(error.kind)
+    ) throw error;
     throw new HostError("io", error.message, { cause: error });
   }
 }

@@ -69,6 +69,11 @@ export type HostErrorKind =
   | "tooManyFiles"
   | "closed"
   | "locked"
+  /** Another program has the file open, on a disk with Windows' rules. */
+  | "busy"
+  /** The system or the file system lacks the operation. */
+  | "unsupported"
+  | "nameTooLong"
   /** The TLS handshake failed. */
   | "untrusted"
   | "other";
@@ -111,6 +116,8 @@ export interface File {
   truncate(sizeBytes: number): void;
   /** Makes what was written so far survive a crash. A failure is final: never retry. */
   sync(): Promise<void>;
+  /** As `sync`, on this thread. Every file of a disk with `pause` has it. */
+  syncBlocking?(): void;
   close(): void;
 }
 
@@ -133,6 +140,10 @@ export interface FileInfo {
 
 /** The file systems of one node. Every failure is a `HostError` that names the path. */
 export interface Disk {
+  /** If true, files must be opened only through this disk; see `windows/disk.ts`. */
+  readonly hasWindowsRules?: boolean;
+  /** Blocks this thread before a retry. Missing if no folder can be on a Windows drive. */
+  pause?(durationMs: number): void;
   open(path: string, mode: OpenMode): File;
   /** `null` if nothing is there. */
   stat(path: string): FileInfo | null;

@@ -16,6 +16,7 @@ import type { SimLoop } from "./loop.ts";
 import { SimMount } from "./mount.ts";
 import type { SimRandom } from "./random.ts";
 import { rejection, SimDirectory, SimFileNode, SimTree } from "./tree.ts";
+import { WindowsRules } from "./windows_rules.ts";
 
 export interface SimDiskOptions {
   /** The disk's capacity; may be changed later. Unlimited if omitted. */
@@ -29,6 +30,8 @@ export interface SimDiskOptions {
   /** See `SimWriters`. */
   readonly writeDelayMs?: SimWriters["delayMs"];
   readonly lateChance?: number;
+  /** See `WindowsRules`. */
+  readonly hasWindowsRules?: boolean;
 }
 
 interface DiskContext {
@@ -48,6 +51,7 @@ export class SimDisk {
   readonly processId: number;
   /** `null` if the disk has no writer threads. */
   readonly writers: SimWriters | null;
+  readonly windows: WindowsRules | null;
   capacityBytes: number;
   syncDelayMs: number | readonly [low: number, high: number];
   /** Changes with each power failure; `null` simulates a system without a boot id. */
@@ -67,6 +71,9 @@ export class SimDisk {
     this.syncDelayMs = options.syncDelayMs ?? 0;
     this.processId = options.processId ?? 1;
     const { loop, threadRandom } = context;
+    this.windows = options.hasWindowsRules
+      ? new WindowsRules(this.tree, context.random, () => loop.nowMs)
+      : null;
     this.writers = threadRandom === undefined
       ? null
       : new SimWriters(loop, threadRandom);
@@ -146,6 +153,7 @@ export class SimDisk {
     if (this.#life.isOver) return;
     this.#life.isOver = true;
     this.#locks.clear();
+    this.windows?.closeAll();
     if (unsynced !== "kept" && this.bootId !== null) {
       this.bootId = `boot ${++this.#bootCount}`;
     }

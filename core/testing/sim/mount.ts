@@ -19,6 +19,7 @@ import {
   type SimNode,
   type SimTree,
 } from "./tree.ts";
+import type { WindowsRules } from "./windows_rules.ts";
 
 /** The underlying disk, shared by all runs of the process. */
 export interface SimDevice {
@@ -28,6 +29,7 @@ export interface SimDevice {
   readonly capacityBytes: number;
   readonly usedBytes: number;
   readonly writers: SimWriters | null;
+  readonly windows: WindowsRules | null;
   nowMs(): number;
   /** Counts a call, which may fail or crash the process; `breakOff` applies its partial effect. */
   enter(life: SimLife, call: DiskCall, breakOff?: () => void): void;
@@ -42,13 +44,17 @@ export interface SimDevice {
 
 export class SimMount implements Disk {
   readonly startThread: Disk["startThread"];
+  readonly pause: Disk["pause"];
   readonly #disk: SimDevice;
   readonly #life: SimLife;
 
   constructor(disk: SimDevice, life: SimLife) {
     this.#disk = disk;
     this.#life = life;
-    const { writers } = disk;
+    const { writers, windows } = disk;
+    if (windows !== null) {
+      this.pause = (durationMs) => windows.pausedMs += durationMs;
+    }
     if (writers === null) return;
     if (!usesWorkers()) return;
     this.startThread = (events) =>
@@ -98,6 +104,7 @@ export class SimMount implements Disk {
 
   rename(from: string, to: string): void {
     this.#enter("rename", from);
+    this.#disk.windows?.checkTarget(to);
     const { tree } = this.#disk;
     const replaced = tree.find(to);
     const isSame = replaced === tree.find(from);
@@ -188,8 +195,9 @@ export class SimMount implements Disk {
         `Cannot lock "${path}": process ${processId} holds it; end that one first`,
       );
     }
+    let file: File;
     try {
-      this.open(path, "create").close();
+      file = this.open(path, "create");
     } catch (error) {
       this.#disk.releaseLock(path);
       throw error;
@@ -199,6 +207,7 @@ export class SimMount implements Disk {
       release: () => {
         if (isHeld && !this.#life.isOver) this.#disk.releaseLock(path);
         isHeld = false;
+        file.close();
       },
     };
   }
@@ -211,6 +220,7 @@ export class SimMount implements Disk {
 
   #enter(action: DiskAction, path: string): void {
     this.#disk.enter(this.#life, { action, path });
+    this.#disk.windows?.check({ action, path });
   }
 
   #release(node: SimNode | undefined): void {
@@ -225,6 +235,7 @@ class SimFile implements File {
   readonly #life: SimLife;
   readonly #node: SimFileNode;
   readonly #isWritable: boolean;
+  readonly #closeHandle: (() => void) | undefined;
   #isOpen = true;
 
   constructor(
@@ -237,6 +248,7 @@ class SimFile implements File {
     this.path = file.path;
     this.#node = file.node;
     this.#isWritable = file.isWritable;
+    this.#closeHandle = disk.windows?.open(file.node);
   }
 
   size(): number {
@@ -281,6 +293,26 @@ class SimFile implements File {
   // Not `async`, so that the fault is applied at once, as for any other call; the promise
   // then rejects with it.
   sync(): Promise<void> {
+    let end: () => void;
+    try {
+      end = this.#beginSync();
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    // The runtime keeps the handle until the sync ends.
+    const closeHandle = this.#disk.windows?.open(this.#node);
+    return this.#disk.waitForSync(this.#life).then(() => {
+      closeHandle?.();
+      end();
+    });
+  }
+
+  syncBlocking(): void {
+    this.#beginSync()();
+  }
+
+  /** @returns A function that completes the sync. */
+  #beginSync(): () => void {
     const { content } = this.#node;
     try {
       this.#enter("sync");
@@ -289,15 +321,15 @@ class SimFile implements File {
       if (this.#isOpen && !(error instanceof SimCrash)) {
         content.endSync(content.beginSync(), false);
       }
-      return Promise.reject(error);
+      throw error;
     }
+    if (this.#disk.windows !== null) this.#mustBeWritable("sync");
     const mark = content.beginSync();
-    return this.#disk.waitForSync(this.#life).then(() =>
-      content.endSync(mark, true)
-    );
+    return () => content.endSync(mark, true);
   }
 
   close(): void {
+    this.#closeHandle?.();
     this.#isOpen = false;
   }
 

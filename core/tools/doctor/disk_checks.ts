@@ -10,14 +10,13 @@ import type { LogDirReplica } from "../../client/admin.ts";
 import { OffsetAt } from "../../client/list_offsets.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
-import type { Host } from "../../platform/host/host.ts";
 import { type Check, DAY_MS, type Findings, ofEach } from "./check.ts";
 import {
   type ExaminedCluster,
   NotAvailableError,
   type Texts,
 } from "./examined_cluster.ts";
-import { folderOf } from "../../platform/host/paths.ts";
+import { nearestFolder } from "../../log/directories/disk_probes.ts";
 
 const DAYS = [1, 2, 3, 4, 5, 6, 7];
 const FREE_SHARE = 0.05;
@@ -34,7 +33,8 @@ export const diskCheck: Check = {
   ofFile: ({ host, config }) =>
     ofEach(
       dataDirectories(config),
-      (path) => filling(path, host.disk.space(nearestFolder(host, path)), []),
+      (path) =>
+        filling(path, host.disk.space(nearestFolder(host.disk, path)), []),
     ),
   ofCluster: async (cluster) => {
     const sinceMs = cluster.host.clock.wallMs() - DAY_MS;
@@ -57,12 +57,6 @@ export const diskCheck: Check = {
     });
   },
 };
-
-/** A directory, or the ancestor in which it would be created. */
-export function nearestFolder(host: Host, path: string): string {
-  if (path === folderOf(path) || host.disk.stat(path) !== null) return path;
-  return nearestFolder(host, folderOf(path));
-}
 
 async function growthOf(
   cluster: ExaminedCluster,

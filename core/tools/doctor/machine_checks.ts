@@ -5,7 +5,7 @@ import type { Host } from "../../platform/host/host.ts";
 import { openFilesLimit } from "../../log/segment/open_files.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
-import { nearestFolder } from "./disk_checks.ts";
+import { nearestFolder } from "../../log/directories/disk_probes.ts";
 
 const APART_MS = 1000;
 const FILES_MIN = 10_000;
@@ -47,7 +47,10 @@ export const machineChecks: readonly Check[] = [{
     ofEach(
       dataDirectories(config),
       async (path) =>
-        slowSync(`in ${path}`, await probe(host, nearestFolder(host, path))),
+        slowSync(
+          `in ${path}`,
+          await probe(host, nearestFolder(host.disk, path)),
+        ),
     ),
 }];
 

@@ -171,7 +171,7 @@ export class TrashAdmin {
         "A topic can be undeleted only while a kq broker is the controller.",
       );
     }
-    checkNewTopicName(name, image, this.#options.logDirs.ignoresCase);
+    checkNewTopicName(name, image, this.#options.logDirs);
     const topicId = successorId(deleted.topic.topicId);
     // A list of replicas is that of a reassignment, which the deletion has ended.
     const config = new Map(

@@ -30,6 +30,8 @@ import {
   type OpenMode,
 } from "../host.ts";
 import { isAbsolutePath, resolvePath } from "../paths.ts";
+import { isWindows } from "./system.ts";
+import { warnIfUnprotected } from "./windows_secrets.ts";
 
 /** On Linux this file has a random id that lasts until the next boot; other systems lack it. */
 const BOOT_ID_PATH = "/proc/sys/kernel/random/boot_id";
@@ -43,6 +45,8 @@ const CACHED_BYTES_PER_MS = 1_000_000;
 
 /** A second descriptor does not pay for a file with fewer reads and writes. */
 const FEW_CALLS = 8;
+
+const UNSUPPORTED = ["EINVAL", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "ENOLCK"];
 
 class DenoFile implements File {
   readonly path: string;
@@ -148,6 +152,11 @@ class DenoFile implements File {
     }
   }
 
+  syncBlocking(): void {
+    this.#mustBeOpen();
+    attempt("sync", this.path, () => this.#file.syncDataSync());
+  }
+
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -192,9 +201,8 @@ class DenoFile implements File {
 }
 
 function restrictToOwner(path: string, file: Deno.FsFile): void {
-  if (Deno.build.os === "windows" || (file.statSync().mode! & 0o077) === 0) {
-    return;
-  }
+  if (isWindows()) return warnIfUnprotected(path);
+  if ((file.statSync().mode! & 0o077) === 0) return;
   try {
     Deno.chmodSync(path, 0o600);
   } catch {
@@ -212,6 +220,10 @@ export class DenoDisk implements Disk {
 
   constructor(startThread?: Disk["startThread"]) {
     this.startThread = startThread;
+  }
+
+  pause(durationMs: number): void {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
   }
 
   open(path: string, mode: OpenMode): File {
@@ -250,7 +262,7 @@ export class DenoDisk implements Disk {
         sizeBytes: info.size,
         isDirectory: info.isDirectory,
         modifiedMs: info.mtime?.getTime() ?? 0,
-        isReadByAll: ((info.mode ?? 0) & 0o004) !== 0,
+        isReadByAll: !isWindows() && ((info.mode ?? 0) & 0o004) !== 0,
         creationId: info.isDirectory ? creationIdOf(info) : undefined,
       };
     });
@@ -304,6 +316,8 @@ export class DenoDisk implements Disk {
   }
 
   async syncDirectory(path: string): Promise<void> {
+    // Windows has no documented way to do this.
+    if (isWindows()) return;
     const action = "sync the directory";
     const directory = attempt(
       action,
@@ -313,7 +327,7 @@ export class DenoDisk implements Disk {
     try {
       await directory.sync();
     } catch (error) {
-      throw hostError(`${action} "${path}"`, error);
+      throw featureError(`${action} "${path}"`, error);
     } finally {
       directory.close();
     }
@@ -381,7 +395,7 @@ function lockFile(path: string): { release(): void } {
     file.writeSync(new TextEncoder().encode(`${Deno.pid}\n`));
   } catch (error) {
     file.close();
-    throw hostError(`lock "${path}"`, error);
+    throw featureError(`lock "${path}"`, error);
   }
   const releaseRecordLock = tryRecordLock(path);
   let isHeld = true;
@@ -395,7 +409,22 @@ function lockFile(path: string): { release(): void } {
   };
 }
 
+/** The error of a call that some shared folders lack. */
+function featureError(action: string, cause: unknown): HostError {
+  const error = hostError(action, cause);
+  if (!UNSUPPORTED.includes((cause as { code?: string }).code ?? "")) {
+    return error;
+  }
+  return new HostError(
+    "unsupported",
+    `${error.message}; its file system does not support that, so use a folder on a local disk, or a Docker volume`,
+    { cause },
+  );
+}
+
 function holder(file: Deno.FsFile): string {
+  // On Windows, a locked file cannot be read.
+  if (isWindows()) return "another process";
   const bytes = new Uint8Array(32);
   const count = file.readSync(bytes) ?? 0;
   const text = new TextDecoder().decode(bytes.subarray(0, count)).trim();

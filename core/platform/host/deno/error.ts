@@ -23,6 +23,7 @@ const KIND_BY_CODE: Readonly<Record<string, HostErrorKind>> = {
   EPIPE: "reset",
   ENOTCONN: "reset",
   ETIMEDOUT: "timedOut",
+  ENAMETOOLONG: "nameTooLong",
   EBADF: "closed",
   // From Node's resolver.
   ENOTFOUND: "unresolved",
@@ -84,7 +85,7 @@ export function errorKind(error: Error): HostErrorKind {
 /** Extracts the reason from "No such file or directory (os error 2): open '/x'". */
 function reason(error: Error): string {
   const text = error.message
-    .replace(/ \(os error \d+\).*$/s, "")
+    .replace(/\.? \(os error \d+\).*$/s, "")
     .replace(/^failed to lookup address information: /i, "")
     .replace(/\s+/g, " ");
   // A code such as EMFILE keeps its case.

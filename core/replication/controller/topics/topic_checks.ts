@@ -1,6 +1,7 @@
 // Validates a client's topic request and chooses its replicas. It is pure, so that
 // validate-only and real requests cannot differ. Errors have Kafka's codes and wording.
 
+import type { LogDirs } from "../../../log/directories/log_dirs.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { type AssignmentStart, assignReplicas } from "./assignment.ts";
 import { placesOf } from "../../metadata/failure_domains.ts";
@@ -29,7 +30,7 @@ export type Assignments = readonly (readonly number[])[];
 export function checkNewTopicName(
   name: string,
   image: ClusterImage,
-  ignoresCase = false,
+  logDirs?: Pick<LogDirs, "ignoresCase" | "topicNameProblem">,
 ): void {
   const problem = topicNameProblem(name);
   if (problem !== null) {
@@ -48,7 +49,13 @@ export function checkNewTopicName(
       `Topic '${name}' already exists.`,
     );
   }
-  const colliding = collidingNames(name, image.topics.keys(), ignoresCase);
+  const diskProblem = logDirs?.topicNameProblem(name);
+  if (diskProblem) throw new KafkaError("INVALID_TOPIC_EXCEPTION", diskProblem);
+  const colliding = collidingNames(
+    name,
+    image.topics.keys(),
+    logDirs?.ignoresCase,
+  );
   if (colliding.length > 0) {
     throw new KafkaError(
       "INVALID_TOPIC_EXCEPTION",

@@ -1,0 +1,78 @@
+// Tries what the file system of a log directory may reject, before a log depends on it.
+//
+// A probe's folder is named like a deleted log. If a crash leaves it in a log directory, the
+// next start removes it.
+
+import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
+import { folderOf } from "../../platform/host/paths.ts";
+import { mayBeInUse, WindowsDisk } from "../../platform/host/windows/disk.ts";
+import { deletedName } from "../partition_files.ts";
+
+/** Windows before version 11 takes these for devices, whatever follows the dot. */
+const DEVICE_NAME = /^(con|prn|aux|nul|com\d|lpt\d)\./i;
+/** Folder names of such topics fit even on eCryptfs, which allows 143 bytes. */
+const SHORT_TOPIC_LENGTH = 90;
+
+/** Whether a directory, which need not exist yet, cannot rename a folder with an open file. */
+export function isOnWindowsDrive(host: Host, directory: string): boolean {
+  const { disk } = host;
+  if (disk.pause === undefined) return false;
+  let isRejected = false;
+  // The start reports any other failure when it opens the directory.
+  failureOf(() => {
+    const parent = nearestFolder(disk, directory);
+    const unique = host.randomBytes(16).toHex();
+    const [from, to] = [0, 1].map((partition) =>
+      `${parent}/${deletedName({ topic: "kq-probe", partition }, unique)}`
+    );
+    disk.makeDirectory(from);
+    try {
+      const file = disk.open(`${from}/open`, "create");
+      isRejected = mayBeInUse(failureOf(() => disk.rename(from, to)));
+      file.close();
+    } finally {
+      for (const path of [from, to]) new WindowsDisk(disk).removeTree(path);
+    }
+  });
+  return isRejected;
+}
+
+/** A directory, or the ancestor in which it would be created. */
+export function nearestFolder(disk: Disk, path: string): string {
+  if (path === folderOf(path) || disk.stat(path) !== null) return path;
+  return nearestFolder(disk, folderOf(path));
+}
+
+/** Why a log directory cannot hold the folders of a topic; `null` if it can. */
+export function folderNameProblem(
+  disk: Disk,
+  directory: string,
+  topic: string,
+): string | null {
+  const name = deletedName({ topic, partition: 0 }, "0".repeat(32));
+  const path = `${directory}/${name}`;
+  const problem = (reason: string): string =>
+    `Topic '${topic}' cannot be stored in "${directory}": ${reason}. Use another name.`;
+  const device = disk.hasWindowsRules ? DEVICE_NAME.exec(topic)?.[1] : null;
+  if (device) {
+    const failure = failureOf(() => {
+      disk.makeDirectory(path);
+      disk.remove(path);
+    });
+    if (failure) return problem(`Windows reserves "${device}" for a device`);
+  }
+  return topic.length > SHORT_TOPIC_LENGTH &&
+      failureOf(() => disk.stat(path))?.kind === "nameTooLong"
+    ? problem("its name is too long for that file system")
+    : null;
+}
+
+function failureOf(call: () => unknown): HostError | null {
+  try {
+    call();
+    return null;
+  } catch (error) {
+    if (error instanceof HostError) return error;
+    throw error;
+  }
+}
