@@ -14,6 +14,8 @@ import {
   type ContainerSetup,
   containerSetup,
 } from "../../platform/config/images/container_setup.ts";
+import { missedDataWarnings } from "../../platform/config/images/data_directory.ts";
+import { rivalDefaults } from "../../platform/config/images/rival_defaults.ts";
 import { mountedFile } from "../../platform/config/images/default_files.ts";
 import { checkIgnoredVariables } from "../../platform/config/images/ignored_variables.ts";
 import {
@@ -104,6 +106,7 @@ function machineConfig(
     .map((name) => [name, process.env(name) ?? ""] as const);
   const files: ContainerFiles = {
     exists: (path) => exists(host, path),
+    list: (path) => list(host, path),
     readText: (path) => textOf(readWholeFile(host, path), path),
   };
   path ??= mountedFile(new Variables(environment, files));
@@ -134,10 +137,19 @@ function machineConfig(
       provisions,
     });
   let loaded = load();
+  const imageWarnings: string[] = [];
+  const rival = container && rivalDefaults(container, loaded);
+  if (rival) {
+    for (const [key, text] of rival.settings) fallbacks.set(key, text);
+    imageWarnings.push(rival.warning);
+    loaded = load();
+  }
   if (
     container?.dataDirectory && loaded.texts.get("log.dirs") === DEFAULT_DATA
   ) {
-    fallbacks.set("log.dirs", container.dataDirectory());
+    const directory = container.dataDirectory();
+    fallbacks.set("log.dirs", directory);
+    imageWarnings.push(...missedDataWarnings(files, directory));
     loaded = load();
   }
   const node = localNode(loaded.config);
@@ -158,6 +170,7 @@ function machineConfig(
     ...container === null
       ? []
       : [...container.remarks, ...checkIgnoredVariables(container, loaded)],
+    ...imageWarnings,
     ...agentWarnings((name) => process.env(name)),
     ...loaded.doubts,
     ...kerberosWarnings(loaded),
@@ -171,6 +184,15 @@ function exists({ disk }: Host, path: string): boolean {
     return disk.stat(path) !== null;
   } catch (error) {
     if (error instanceof HostError) return true;
+    throw error;
+  }
+}
+
+function list({ disk }: Host, path: string): readonly string[] {
+  try {
+    return disk.list(path);
+  } catch (error) {
+    if (error instanceof HostError) return [];
     throw error;
   }
 }

@@ -8,6 +8,8 @@ import { loadBrokerConfig } from "../broker/broker_config_load.ts";
 import { parseProperties, propertyLines } from "../properties.ts";
 import { containerSetup } from "./container_setup.ts";
 import { mountedFile } from "./default_files.ts";
+import { missedDataWarnings } from "./data_directory.ts";
+import { rivalDefaults } from "./rival_defaults.ts";
 import { checkIgnoredVariables } from "./ignored_variables.ts";
 import { Variables } from "./variables.ts";
 
@@ -16,6 +18,7 @@ type Texts = Record<string, string>;
 function setup(env: Texts, files: Texts = {}, file?: string) {
   const result = containerSetup(Object.entries(env), {
     exists: (path) => path in files,
+    list: () => [],
     readText: (path) => {
       if (path in files) return files[path];
       throw new Error(`no file ${path}`);
@@ -32,7 +35,12 @@ function setup(env: Texts, files: Texts = {}, file?: string) {
     fallbacks,
   });
   const warnings = checkIgnoredVariables(result, loaded);
-  return { ...result, ...loaded, warnings };
+  return {
+    ...result,
+    ...loaded,
+    warnings,
+    rival: rivalDefaults(result, loaded),
+  };
 }
 
 function expectSettings(
@@ -536,6 +544,7 @@ Deno.test("kq's image finds a mounted file, or rejects it", () => {
     mountedFile(
       new Variables(Object.entries(env), {
         exists: (each) => each === path,
+        list: () => [],
         readText: () => "",
       }),
     );
@@ -661,15 +670,17 @@ Deno.test("a guess between two images does not lower the replicas of internal to
     ["bitnami", { ...listeners, ALLOW_PLAINTEXT_LISTENER: "yes" }],
   ];
   for (const [name, env] of cases) {
-    throws(
-      () => setup(env),
+    match(
+      setup(env).rival!.warning,
       new RegExp(
-        `fit both ${name}/kafka and confluentinc/cp-kafka, .* ${key} is 1 or 3, .*min.isr is 1 or 2.*KQ_REPLACES=${name}`,
+        `fit both ${name}/kafka and confluentinc/cp-kafka, .* ${key}=3, .*min.isr=2.*KQ_REPLACES=${name}`,
       ),
     );
     strictEqual(setup({ ...env, KQ_REPLACES: name }).config[key], 1);
     strictEqual(setup({ ...env, KQ_REPLACES: "confluent" }).config[key], 3);
     strictEqual(setup({ ...env, ...REPLICAS }).config[key], 2);
+    strictEqual(setup({ ...env, ...REPLICAS }).rival, null);
+    strictEqual(setup({ ...env, KQ_REPLACES: "confluent" }).rival, null);
   }
   strictEqual(setup({ ...listeners, KQ_CONFLUENT_START: "1" }).config[key], 3);
 });
@@ -735,4 +746,65 @@ Deno.test("a variable that only Bitnami's later images read gets a warning", () 
   });
   strictEqual(texts.get("listener.name.sasl_ssl.ssl.client.auth"), "none");
   match(remarks.join(), /CLIENT_AUTH: applies to listener SASL_SSL.*Older/);
+});
+
+Deno.test("between two images, the transaction log gets no more replicas than the offsets topic", () => {
+  const chosen = (replicas: string, env: Texts = {}): string[] => [
+    ...setup({
+      ...ADVERTISED,
+      KAFKA_LISTENERS: "PLAINTEXT://:9092",
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: replicas,
+      ...env,
+    }).rival!.settings.values(),
+  ];
+  deepStrictEqual(chosen("1"), ["1", "1"]);
+  deepStrictEqual(chosen("2"), ["2", "2"]);
+  deepStrictEqual(chosen("5"), ["3", "2"]);
+  deepStrictEqual(chosen("1", { KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: "2" }), [
+    "2",
+  ]);
+  deepStrictEqual(
+    chosen("3", { KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: "1" }),
+    ["1"],
+  );
+});
+
+Deno.test("between two images, a variable that keeps more data applies with a warning", () => {
+  const env = {
+    ...ADVERTISED,
+    ALLOW_PLAINTEXT_LISTENER: "yes",
+    KAFKA_COMPRESSION_TYPE: "producer",
+  };
+  const { texts, warnings } = setup({
+    ...env,
+    KAFKA_LOG_RETENTION_MS: "-1",
+    KAFKA_MIN_INSYNC_REPLICAS: "2",
+  });
+  strictEqual(texts.get("log.retention.ms"), "-1");
+  strictEqual(texts.get("min.insync.replicas"), "2");
+  strictEqual(warnings.length, 2);
+  throws(
+    () =>
+      setup({
+        ...env,
+        KAFKA_BROKER_RACK: "a",
+        KAFKA_LOG_RETENTION_MS: "-1",
+        KAFKA_CFG_MIN_INSYNC_REPLICAS: "2",
+      }),
+    /KAFKA_CFG_MIN_INSYNC_REPLICAS is "2"/,
+  );
+});
+
+Deno.test("a recreated container warns of its predecessor's directory", () => {
+  const files = {
+    list: (path: string) =>
+      path === "/kafka" ? ["kafka-logs-old", "kafka-logs-new"] : [],
+    exists: (path: string) => path === "/kafka/kafka-logs-old/meta.properties",
+    readText: () => "",
+  };
+  match(
+    missedDataWarnings(files, "/kafka/kafka-logs-new").join(),
+    /does not serve the data in .kafka.kafka-logs-old\. .*KAFKA_LOG_DIRS/,
+  );
+  deepStrictEqual(missedDataWarnings(files, "/kafka/kafka-logs-old"), []);
 });

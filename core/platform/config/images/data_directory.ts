@@ -50,3 +50,27 @@ export function containerDataDirectory(
   return places.find((paths) => paths.some((path) => mounted.has(path)))?.[0] ??
     OWN;
 }
+
+/**
+ * Warns of data that an earlier container left beside the chosen directory. wurstmeister's
+ * directory is named after the host, which changes when a container is recreated, and
+ * Debezium's after the node id.
+ */
+export function missedDataWarnings(
+  files: ContainerFiles,
+  chosen: string,
+): string[] {
+  const missed = ["/kafka", "/kafka/data"]
+    .flatMap((parent) => files.list(parent).map((name) => `${parent}/${name}`))
+    .filter((path) =>
+      path !== chosen && /^\/kafka\/(kafka-logs-|data\/\d+$)/.test(path) &&
+      files.exists(`${path}/meta.properties`)
+    );
+  if (missed.length === 0) return [];
+  return [
+    `log.dirs is not set, so this node uses ${chosen}, and does not serve the data in ${
+      missed.sort().join(" and ")
+    }. ` +
+    "If an earlier container of this node wrote that data, set KAFKA_LOG_DIRS to its directory",
+  ];
+}

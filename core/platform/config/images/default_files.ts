@@ -10,7 +10,7 @@ import { variableError, type Variables } from "./variables.ts";
 const SOURCE = "the image's server.properties";
 
 /** The settings that are 1 in Kafka's sample file, and higher by default. */
-export const SINGLE_REPLICA: readonly string[] = [
+const SINGLE_REPLICA: readonly string[] = [
   "offsets.topic.replication.factor",
   "transaction.state.log.replication.factor",
   "transaction.state.log.min.isr",

@@ -1,21 +1,17 @@
-// Reports the variables that the replaced image does not read, and the defaults on which the
-// candidates disagree. kq only infers that image, and its own release 0.1.0 read all
-// variables. So if a wrong guess could lose data or drop protection, the start stops until
-// the operator states the image.
+// Reports the variables that the replaced image does not read. kq only infers that image, and
+// its own release 0.1.0 read all variables. So if a wrong guess could lose data or drop
+// protection, the start stops until the operator states the image.
 
 import { brokerConfig } from "../broker/broker_config.ts";
 import type { LoadedBrokerConfig } from "../broker/broker_config_load.ts";
 import { baseKey } from "../broker/listener_keys.ts";
 import { defaultText } from "../broker/release_defaults.ts";
-import { ConfigError } from "../config_error.ts";
 import type { Setting } from "../coordinator/coordinator_config_load.ts";
 import type { ConfigValue } from "../row.ts";
 import { formatValue } from "../value.ts";
 import type { ContainerSetup } from "./container_setup.ts";
 import { isBitnamiVariable } from "./bitnami.ts";
-import { hasSampleFile, SINGLE_REPLICA } from "./default_files.ts";
 import {
-  candidatesOf,
   describeChoices,
   IMAGE_NAMES,
   type ImageName,
@@ -33,7 +29,8 @@ const SECURITY =
 
 /**
  * @returns A warning for each variable on which the images disagree.
- * @throws {ConfigError} If it is about retention, durability or security, and the image is not stated.
+ * @throws {ConfigError} If it is about retention, durability or security, the image is not stated,
+ * and the value in effect may be the less safe one.
  */
 export function checkIgnoredVariables(
   setup: ContainerSetup,
@@ -48,19 +45,25 @@ export function checkIgnoredVariables(
     return disagreement(variable, image.name, { text, source });
   });
   const found = [
-    ...ofImage.map((each) => ({ ...each, outcome: "kq ignores it too" })),
+    ...ofImage.map((each) => ({
+      ...each,
+      outcome: "kq ignores it too",
+      isSafe: image.rivals.length > 0 &&
+        isSafer(each.variable.key, each.textThere, each.variable.text),
+    })),
     ...image.rivals.flatMap((rival) => ignoredByRival(rival, setup, loaded))
       .map((each) => ({
         ...each,
         outcome: `kq applies it, as ${IMAGE_NAMES[image.name]} does`,
+        isSafe: isSafer(each.variable.key, each.variable.text, each.textThere),
       })),
   ];
-  const warnings = found.map(
-    ({ variable: { key, source }, reason, outcome }) => {
+  return found.map(
+    ({ variable: { key, source }, reason, outcome, isSafe }) => {
       const isCritical = [RETENTION, DURABILITY, SECURITY].some((pattern) =>
         pattern.test(key)
       );
-      if (image.isStated || !isCritical) {
+      if (image.isStated || !isCritical || isSafe) {
         return `${source} ${reason}. ${outcome}`;
       }
       throw variableError(
@@ -71,34 +74,28 @@ export function checkIgnoredVariables(
       );
     },
   );
-  if (!setup.hasFile) rejectRivalDefaults(setup, loaded);
-  return warnings;
 }
 
-/** @throws {ConfigError} If the candidates give the internal topics different numbers of replicas. */
-function rejectRivalDefaults(
-  { image }: ContainerSetup,
-  loaded: LoadedBrokerConfig,
-): void {
-  const withSample = candidatesOf(image).find(hasSampleFile);
-  const without = candidatesOf(image).find((name) => !hasSampleFile(name));
-  const unset = SINGLE_REPLICA.filter((key) => !loaded.texts.has(key));
-  if (!withSample || !without || unset.length === 0) return;
-  const values = unset.map((key) =>
-    `${key} is 1 or ${effectiveText(key, loaded)}`
-  );
-  throw new ConfigError(
-    `The variables fit both ${IMAGE_NAMES[withSample]} and ${
-      IMAGE_NAMES[without]
-    }, whose defaults differ: ` +
-      `${values.join(", ")}. Set these, or state the image that kq replaces: ${
-        describeChoices(image)
-      }`,
-  );
+/** Whether a value is known to keep more data, or to give more protection, than another. */
+function isSafer(
+  key: string,
+  text: string | null,
+  other: string | null,
+): boolean {
+  if (!text) return false;
+  if (key === "authorizer.class.name") return !other;
+  if (baseKey(key) === "ssl.client.auth") return text === "required";
+  if (/^(log|offsets)\.retention\.(ms|minutes|hours|bytes)$/.test(key)) {
+    return text === "-1" || Number(other) > 0 && Number(text) > Number(other);
+  }
+  return /min\.(insync|isr)|replication\.factor$/.test(key) &&
+    Number(text) > Number(other);
 }
 
 interface Disagreement {
   readonly variable: Setting;
+  /** The value in the image that ignores the variable. */
+  readonly textThere: string | null;
   readonly reason: string;
 }
 
@@ -144,7 +141,7 @@ function disagreement(
     `there ${key} is ${shown(there.text)}${
       there.source ? ` (${there.source})` : ""
     }`;
-  return [{ variable, reason }];
+  return [{ variable, textThere: there.text, reason }];
 }
 
 function effectiveText(

@@ -8,6 +8,8 @@ import type { Setting } from "../coordinator/coordinator_config_load.ts";
 /** The container's file system. */
 export interface ContainerFiles {
   exists(path: string): boolean;
+  /** The names in a directory; none if it is missing or cannot be read. */
+  list(path: string): readonly string[];
   /** Throws, with the reason, if the file cannot be read. */
   readText(path: string): string;
 }
