@@ -3,7 +3,10 @@
 
 import { QuorumConfig } from "../../ensemble/quorum/quorum_config.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
-import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
+import {
+  type Voter,
+  voterPortMismatch,
+} from "../../platform/config/broker/kraft_settings.ts";
 import { memberOf } from "./channels.ts";
 import type { ControllerState } from "./controller_api.ts";
 import {
@@ -106,6 +109,15 @@ export function rejectLoneSecondCluster(
 
 /** Why there is no leader, and what to do about it. */
 export function waitReason(
+  controller: ControllerState,
+  reports: readonly ControllerReport[],
+): string {
+  const mismatch = voterPortMismatch(controller.context.settings);
+  const reason = missingVotersReason(controller, reports);
+  return mismatch === null ? reason : `${mismatch}. Also, ${reason}`;
+}
+
+function missingVotersReason(
   { net, view, voters, context: { settings } }: ControllerState,
   reports: readonly ControllerReport[],
 ): string {

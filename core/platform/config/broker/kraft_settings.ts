@@ -126,6 +126,22 @@ export function brokerSessionTimeoutMs(config: BrokerConfig): number {
     : config["broker.session.timeout.ms"];
 }
 
+/**
+ * Explains that the static voters name another port for this controller than it listens on.
+ * That is no error by itself, because the port may be forwarded.
+ */
+export function voterPortMismatch(
+  { nodeId, staticVoters, listeners }: KraftSettings,
+): string | null {
+  const own = staticVoters?.find(({ id }) => id === nodeId);
+  if (!own || listeners.some(({ port }) => port === own.port)) return null;
+  const ports = listeners.map(({ port }) => port).join(" and ");
+  return `${VOTERS} lists this node at ${
+    formatAddress(own)
+  }, but its controller listener has port ${ports}; ` +
+    `unless that port is forwarded, correct listeners or ${VOTERS}`;
+}
+
 /** Parses a list of `ID@HOST:PORT`. @throws {ConfigError} */
 export function parseVoters(key: string, items: readonly string[]): Voter[] {
   const voters = new Map<number, Voter>();
