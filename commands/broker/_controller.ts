@@ -18,6 +18,10 @@ import { serveControllerHttp } from "../../core/broker/kraft/controller_http.ts"
 import { metadataDirectory } from "../../core/broker/kraft/storage.ts";
 import { serve } from "../../core/tools/servers/run_server.ts";
 import {
+  nodePhrases,
+  printReadyPhrases,
+} from "../../core/tools/servers/ready_phrases.ts";
+import {
   type ServerContext,
   thisProgram,
 } from "../../core/tools/servers/server_monitoring.ts";
@@ -64,6 +68,11 @@ export async function runController(
       `${listener}://${formatAddress(address)}`
     );
     const { clusterId } = node.quorum;
+    await printReadyPhrases(
+      context,
+      config["log.format"],
+      nodePhrases(settings.nodeId, controller.listeners.bound),
+    );
     failure = await serve(context, manager, {
       readyLine:
         `kq ${buildInfo().version}: controller ${settings.nodeId} of ` +

@@ -44,6 +44,10 @@ import {
 import { type BrokerCoordinator, brokerCoordinator } from "./_coordinator.ts";
 import { serve, serviceManager } from "../../core/tools/servers/run_server.ts";
 import {
+  brokerPhrases,
+  printReadyPhrases,
+} from "../../core/tools/servers/ready_phrases.ts";
+import {
   applyFlags,
   faultFlags,
   faultOverrides,
@@ -410,12 +414,11 @@ async function runBroker(
   for (const url of broker.broker.features.get(BrokerSchemas).urls) {
     note(`schema registry on ${url}`, STATUS);
   }
-  if (container?.isImage) {
-    // Testcontainers and other scripts wait for one of these phrases of Kafka's log.
-    note(
-      `[KafkaServer id=${broker.broker.brokerId}] started (kafka.server.KafkaServer): ` +
-        "Transitioning from RECOVERY to RUNNING. Kafka Server started",
-      STATUS,
+  if (context.isKafkaScript || container?.isImage) {
+    await printReadyPhrases(
+      context,
+      config["log.format"],
+      brokerPhrases(broker.broker.brokerId, broker.addresses),
     );
   }
   const failure = others?.failure.aborted

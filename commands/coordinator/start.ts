@@ -33,6 +33,10 @@ import { HostError } from "../../core/platform/host/host.ts";
 import { coordinatorLog } from "./_log.ts";
 import { coordinatorLogins, quorumLogins } from "./_authentication.ts";
 import { serve, serviceManager } from "../../core/tools/servers/run_server.ts";
+import {
+  printReadyPhrases,
+  zookeeperPhrases,
+} from "../../core/tools/servers/ready_phrases.ts";
 import { coordinatorStartError } from "../../core/tools/servers/start_error.ts";
 import { coordinatorRowsLogins } from "../../core/platform/config/coordinator/coordinator_config_sasl.ts";
 import {
@@ -199,6 +203,13 @@ async function runServer(
       reload,
     );
     for (const line of server.open) context.note(line, WARN);
+    if (server.clientAddress !== null) {
+      await printReadyPhrases(
+        context,
+        loaded.config["log.format"],
+        zookeeperPhrases(server.clientAddress),
+      );
+    }
     const failure = await serve(context, await serviceManager(context), {
       readyLine: readyLine(server, loaded, membership),
       failed: server.failed,

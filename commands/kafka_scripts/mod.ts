@@ -46,7 +46,7 @@ export const kafkaScripts: CommandTable = [
   {
     name: "kafka-consumer-perf-test.sh",
     summary: "Measure consumer throughput",
-    load: () => import("../perf/consume.ts"),
+    load: () => import("./consumer_perf.ts"),
   },
   {
     name: "kafka-delete-records.sh",
@@ -81,7 +81,7 @@ export const kafkaScripts: CommandTable = [
   {
     name: "kafka-producer-perf-test.sh",
     summary: "Measure producer throughput and latency",
-    load: () => import("../perf/produce.ts"),
+    load: () => import("./producer_perf.ts"),
   },
   {
     name: "kafka-reassign-partitions.sh",

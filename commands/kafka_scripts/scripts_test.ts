@@ -335,6 +335,10 @@ Deno.test("servers start as daemons, and the stop scripts end only those", async
       (await kq(`kafka-configs.sh ${zookeeper} --describe --user app`)).out,
       /SCRAM-SHA-256/,
     );
+    match(
+      Deno.readTextFileSync(`${directory}/kafkaServer.out`),
+      /^\[KafkaServer id=7\] started \(kafka.server.KafkaServer\).* Kafka Server started/m,
+    );
     match((await kq(`zkServer.sh status ${zoo}`)).out, /^Mode: standalone$/m);
     deepEqual(await kq("kafka-server-stop.sh --node-id=8"), {
       code: 1,

@@ -4,6 +4,8 @@
 // Source: the output of Kafka 3.9's kafka-producer-perf-test and
 // kafka-consumer-perf-test.
 
+import type { ClientMetric } from "../../client/client_metrics.ts";
+
 const MIB = 1024 * 1024;
 
 /** The maximum number of latency samples; with more records, every nth is sampled. */
@@ -62,13 +64,13 @@ export class ProducerStats {
   }
 
   /** The final line, with the totals. */
-  totalLine(nowMs: number): string {
+  totalLine(nowMs: number, noun: string = "records"): string {
     const elapsedMs = nowMs - this.#startMs;
     const { count, sizeBytes, latencySumMs, latencyMaxMs } = this.#total;
     const sorted = this.#latencies.subarray(0, this.#sampleCount).toSorted();
     const percentile = (share: number) =>
       sorted[Math.floor(share * sorted.length)] ?? 0;
-    return `${count} records sent, ${
+    return `${count} ${noun} sent, ${
       fixed(1000 * count / elapsedMs, 6)
     } records/sec (${fixed(1000 * sizeBytes / elapsedMs / MIB, 2)} MB/sec), ${
       fixed(latencySumMs / count, 2)
@@ -102,6 +104,8 @@ export interface ConsumedUpTo {
   readonly wallMs: number;
   readonly sizeBytes: number;
   readonly recordCount: number;
+  /** The time spent in the rebalances of its group, if it has one. */
+  readonly rebalanceMs?: number;
 }
 
 const NEW_FIELDS =
@@ -121,7 +125,8 @@ export function consumerTotalLine(
 ): string {
   const elapsedMs = end.wallMs - start.wallMs;
   const mib = end.sizeBytes / MIB;
-  const { recordCount } = end;
+  const { recordCount, rebalanceMs = 0 } = end;
+  const fetchMs = elapsedMs - rebalanceMs;
   return [
     javaDate(start.wallMs),
     javaDate(end.wallMs),
@@ -129,11 +134,10 @@ export function consumerTotalLine(
     fixed(1000 * mib / elapsedMs, 4),
     recordCount,
     fixed(1000 * recordCount / elapsedMs, 4),
-    // There is no group, so no time is spent joining one.
-    0,
-    elapsedMs,
-    fixed(1000 * mib / elapsedMs, 4),
-    fixed(1000 * recordCount / elapsedMs, 4),
+    rebalanceMs,
+    fetchMs,
+    fixed(1000 * mib / fetchMs, 4),
+    fixed(1000 * recordCount / fetchMs, 4),
   ].join(", ");
 }
 
@@ -145,8 +149,10 @@ export function consumerIntervalLine(
   const elapsedMs = now.wallMs - last.wallMs;
   const mib = (now.sizeBytes - last.sizeBytes) / MIB;
   const count = now.recordCount - last.recordCount;
-  const perSecond = (amount: number) =>
-    fixed(elapsedMs <= 0 ? 0 : 1000 * amount / elapsedMs, 4);
+  const rebalanceMs = (now.rebalanceMs ?? 0) - (last.rebalanceMs ?? 0);
+  const fetchMs = elapsedMs - rebalanceMs;
+  const perSecond = (amount: number, timeMs: number = elapsedMs) =>
+    fixed(timeMs <= 0 ? 0 : 1000 * amount / timeMs, 4);
   return [
     javaDate(now.wallMs),
     0,
@@ -154,11 +160,24 @@ export function consumerIntervalLine(
     perSecond(mib),
     now.recordCount,
     perSecond(count),
-    0,
-    elapsedMs,
-    perSecond(mib),
-    perSecond(count),
+    rebalanceMs,
+    fetchMs,
+    perSecond(mib, fetchMs),
+    perSecond(count, fetchMs),
   ].join(", ");
+}
+
+/** The output of `--print-metrics`. */
+export function metricsTable(metrics: readonly ClientMetric[]): string {
+  const names = metrics.map(({ group, name, tags }) => {
+    const pairs = Object.entries(tags).map((pair) => pair.join("="));
+    return `${group}:${name}:{${pairs.join(", ")}}`;
+  });
+  const width = names.reduce((most, { length }) => Math.max(most, length), 0);
+  const lines = metrics.map(({ value }, index) =>
+    `${names[index].padEnd(width)} : ${fixed(value, 3)}\n`
+  );
+  return `\n${"Metric Name".padEnd(width)}   Value\n${lines.sort().join("")}`;
 }
 
 /** `2024-05-01 15:04:05:060`, in UTC. */

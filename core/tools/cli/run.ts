@@ -24,6 +24,7 @@ export interface World {
   readonly process: Process;
   readonly table: CommandTable;
   readonly onUndo?: CommandContext["onUndo"];
+  readonly isKafkaScript?: boolean;
   /** True if the caller reports the error that ends the command. */
   readonly throwsErrors?: boolean;
 }
@@ -102,6 +103,18 @@ function findCommand(
   return isGroup && first !== "" ? first : "";
 }
 
+/** What to do instead of other tools' commands. */
+const MISSING_COMMANDS: ReadonlyMap<string, string> = new Map([
+  [
+    "profile",
+    "write profiles to ~/.config/kq/config.toml, and select one with --profile",
+  ],
+  [
+    "redpanda",
+    'replace the Redpanda service with the one in deploy/compose/with-registry.yaml; see "From Redpanda" in docs/start/migrating.md',
+  ],
+]);
+
 async function showTable(
   group: string,
   argv: readonly string[],
@@ -126,10 +139,10 @@ async function showTable(
     await out.flush();
     return word === undefined ? ExitCode.USAGE : ExitCode.DONE;
   }
-  if (word === "profile" && group === "") {
+  if (group === "" && MISSING_COMMANDS.has(word)) {
     printError(
       process,
-      "kq: there is no profile command: write profiles to ~/.config/kq/config.toml, and select one with --profile",
+      `kq: there is no ${word} command: ${MISSING_COMMANDS.get(word)}`,
     );
     return ExitCode.USAGE;
   }
@@ -232,6 +245,7 @@ async function runCommand(
       process.env("KQ_ALLOW_HIDDEN") === "1" || entry.name.endsWith(".sh"),
     confirm: (question) => confirm(process, question),
     onUndo,
+    isKafkaScript: world.isKafkaScript,
   };
   try {
     const code = await command.run(context, { flags, args, argv }) ??

@@ -129,6 +129,10 @@ Deno.test("run() rejects an unknown command and suggests the closest one", async
       ["thing", "dop"],
       'kq: unknown command "thing dop", did you mean "thing do"? (kq help lists all)\n',
     ],
+    [
+      ["redpanda", "start"],
+      'kq: there is no redpanda command: replace the Redpanda service with the one in deploy/compose/with-registry.yaml; see "From Redpanda" in docs/start/migrating.md\n',
+    ],
     [["-x"], 'kq: unknown command "-x" (kq help lists all)\n'],
   ];
   for (const [argv, stderr] of cases) {

@@ -157,7 +157,7 @@ const FLAGS: { readonly [flag: string]: readonly Meaning[] } = {
   "offsets-decoder": [{ instead: "kq offset list shows the offsets" }],
   "partition-size-limit-per-response": needless("kq fetches all pages itself"),
   "payload-file": [{ instead: "kq produce TOPIC FILE sends a file" }],
-  "print-metrics": needless("there are no further metrics"),
+  "print-metrics": [{ instead: "kq has it under the name of Kafka's script" }],
   "producer-property": [{ where: "X", same: "X" }],
   "producer.config": [{ where: "command-config", same: "command-config" }],
   "property": format,
