@@ -304,8 +304,8 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     caughtBy: { testFile: HALF_BROKEN_TEST, test: "can reach no broker" },
   },
   "reachable-controller": {
-    file: "replication/replicas/peer_heartbeats.ts",
-    expression: "isReported(image.controllerId)",
+    file: "replication/replicas/controller_placement.ts",
+    expression: "isReported(controllerId)",
     without: "false",
     caughtBy: {
       testFile: HALF_BROKEN_TEST,
@@ -313,8 +313,8 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     },
   },
   "controller-cannot-reach": {
-    file: "replication/replicas/peer_heartbeats.ts",
-    expression: "this.#controllerCutTicks > TICKS_PER_TIMEOUT",
+    file: "replication/replicas/controller_placement.ts",
+    expression: "this.#controllerCutTicks > REPORT_DELAY_TICKS",
     without: "false",
     caughtBy: { testFile: HALF_BROKEN_TEST, test: "cannot reach two brokers" },
   },

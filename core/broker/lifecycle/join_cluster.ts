@@ -142,6 +142,7 @@ export async function joinCluster(
     isLinkCut: (followerId, leaderId) =>
       instance.serving?.broker.heartbeats.isLinkCut(followerId, leaderId) ===
         true,
+    linkState: () => instance.serving?.broker.heartbeats.links ?? null,
     isDiskFull: (id) =>
       id === member?.brokerId
         ? recovered?.isAnyFull === true

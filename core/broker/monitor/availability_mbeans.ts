@@ -4,6 +4,7 @@ import {
   type MbeanRow,
   only,
   Rows,
+  subjects,
   sumOf,
 } from "../../platform/monitor/mbean.ts";
 import type { Broker } from "../api/broker.ts";
@@ -14,12 +15,17 @@ import {
   isDrained,
   removedBrokers,
 } from "../../replication/metadata/broker_marks.ts";
+import { RESPONDING_MS } from "../../replication/metadata/link_faults.ts";
 
 export function availabilityRows(broker: Broker): MbeanRow[] {
   return [
     ...new Rows("kq:type=Availability", only(null)).plain({
       string: {
         SilentBrokers: () => broker.heartbeats.silentBrokers.join(", "),
+        RespondingBrokers: () =>
+          broker.heartbeats.heardWithin(RESPONDING_MS).join(", "),
+        LossyBrokers: () =>
+          broker.heartbeats.links.lossyPeersOf(broker.brokerId).join(", "),
         StalledFollowers: () => stalledFollowers(broker).join(", "),
         MaintenanceBrokers: () =>
           [...brokersInMaintenance(broker.cluster.image)].join(", "),
@@ -41,10 +47,18 @@ export function availabilityRows(broker: Broker): MbeanRow[] {
       },
       long: { ClockSkewMs: () => broker.heartbeats.clockSkewMs },
       int: {
+        DemotedBrokerCount: () => broker.cluster.demoted.size,
         UnloadedOffsetsPartitionCount: () =>
           sumOf(broker.groups.shards(), ({ isActive }) => Number(!isActive)),
       },
     }),
+    ...new Rows(
+      "kq:type=DemotedBroker",
+      subjects(() => [...broker.cluster.demoted], {
+        broker: ([id]) => String(id),
+      }),
+    )
+      .plain({ string: { Peers: ([, { peers }]) => peers.join(", ") } }),
   ];
 }
 

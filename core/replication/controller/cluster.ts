@@ -15,6 +15,8 @@
 // Errors of the admin calls are `KafkaError`s with Kafka's codes and wording.
 
 import { type Logger } from "../../platform/base/logger.ts";
+import type { LinkState } from "../metadata/link_faults.ts";
+import type { Demotion } from "./election/link_demotions.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -90,6 +92,8 @@ export interface ClusterOptions {
   readonly isReplicaLost?: (topic: string, index: number) => boolean;
   /** Whether connections between two brokers fail, in either direction; never if omitted. */
   readonly isLinkCut?: (followerId: number, leaderId: number) => boolean;
+  /** The faulty links between brokers; `null` or omitted if they are not measured. */
+  readonly linkState?: () => LinkState | null;
   /** Whether a broker, which may be this one, has a full disk; never if omitted. */
   readonly isDiskFull?: (brokerId: number) => boolean;
   /** What to report when registering. Without it, this broker's partitions have no ELR. */
@@ -209,6 +213,8 @@ export interface ClusterMembership {
   readonly storedImage: ClusterImage;
   /** As controller: the number of offline partitions that wait for replicas to compare logs. */
   readonly waitingPartitionCount: number;
+  /** As controller: the brokers that it has demoted because of a faulty link, by id. */
+  readonly demoted: ReadonlyMap<number, Demotion>;
   /** Calls `run` for each new image, in order, synchronously; returns how to stop. */
   onChange(
     run: (image: ClusterImage, before: ClusterImage) => void,

@@ -140,6 +140,7 @@ class ClusterMember implements ClusterMembership {
       uncleanElectionDefault: options.uncleanElectionDefault ?? (() => false),
       isReplicaLost: options.isReplicaLost ?? (() => false),
       isLinkCut: options.isLinkCut ?? (() => false),
+      linkState: options.linkState ?? (() => null),
       balance: options.balance ?? (() => NO_BALANCE),
       onEnded: (topicIds) => this.#topicsEnded(topicIds),
       links: this.#controlLinks(ids.brokerId),
@@ -185,7 +186,11 @@ class ClusterMember implements ClusterMembership {
       ) => this.#controller.change(run),
       handovers: this.#controller.handovers,
     };
-    const electing = { ...asked, recovery: this.#controller.recovery };
+    const electing = {
+      ...asked,
+      recovery: this.#controller.recovery,
+      isDemoted: (id: number) => this.demoted.has(id),
+    };
     this.electLeader = (wanted) => within(electLeader(electing, wanted));
     const moving = { ...asked, throttles: this.#controller.throttles };
     this.moveReplicas = (moves, bytesPerSecond = null) =>
@@ -292,6 +297,10 @@ class ClusterMember implements ClusterMembership {
 
   get waitingPartitionCount(): number {
     return this.#controller.recovery?.waitingCount ?? 0;
+  }
+
+  get demoted(): ClusterMembership["demoted"] {
+    return this.#controller.demotions.demoted;
   }
 
   hasTopic(name: string): boolean {

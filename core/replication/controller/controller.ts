@@ -70,6 +70,8 @@ import {
   UncleanRecovery,
 } from "./election/unclean_recovery.ts";
 import { Handovers } from "./election/handovers.ts";
+import { LinkDemotions } from "./election/link_demotions.ts";
+import type { LinkState } from "../metadata/link_faults.ts";
 import { departureLevel } from "../metadata/departure.ts";
 
 /** How long a config change notification is kept for slow brokers. */
@@ -95,6 +97,7 @@ interface ControllerOptions {
   readonly isReplicaLost: (topic: string, index: number) => boolean;
   /** See `ClusterOptions`. */
   readonly isLinkCut: (followerId: number, leaderId: number) => boolean;
+  readonly linkState: () => LinkState | null;
   readonly isDiskFull: (brokerId: number) => boolean;
   readonly balance: () => BalanceSettings;
   /** Called with topics whose deletion waits for a broker: they are no longer in use. */
@@ -131,6 +134,7 @@ export class Controller {
   /** `null` if this broker does not compare logs. */
   readonly recovery: UncleanRecovery | null;
   readonly handovers: Handovers;
+  readonly demotions: LinkDemotions;
   readonly #stopLooking: () => void;
   /** Ids of topics that this controller has deleted, and that the image may still show. */
   readonly #deleted = new Set<string>();
@@ -143,6 +147,7 @@ export class Controller {
     this.#znodes = options.znodes;
     this.#fenced = new FencedBrokers(options.host.clock, options.image);
     this.#balance = new LeaderBalance(options.host.clock, options.balance);
+    this.demotions = new LinkDemotions(options.linkState, options.logger);
     const handovers = this.handovers = new Handovers(
       options.host.clock,
       options.image,
@@ -182,6 +187,7 @@ export class Controller {
     if (controllerEpoch !== null) return;
     this.#options.links?.close();
     this.recovery?.clear();
+    this.demotions.clear();
   }
 
   get isActive(): boolean {
@@ -269,7 +275,8 @@ export class Controller {
           const isLost = image.topics.has(topic) &&
             this.#lostBy(image, topic, index).includes(brokerId);
           return brokerEpoch === brokers.get(brokerId)?.epoch &&
-            this.#fenced.mayJoin(brokerId) && !isLost;
+            this.#fenced.mayJoin(brokerId) && !isLost &&
+            !this.demotions.isExcluded(image, topic, index, brokerId);
         },
       },
       leaderId,
@@ -424,6 +431,7 @@ export class Controller {
     if (image.controllerEpoch !== controllerEpoch.epoch) return;
     const topics = [...this.#undecided.take(image)];
     this.#moves.note(topics);
+    const demoted = this.demotions.update(image);
     try {
       const deleted = await this.#deleteTopics(image, controllerEpoch);
       // Until the image shows that they are gone, their deletion may be canceled.
@@ -451,6 +459,7 @@ export class Controller {
         topics,
         isLeftAlone,
         fenced,
+        demoted,
       });
       // A topic with clean changes gets another pass once they are written.
       const changing = new Set(clean.map(({ topic }) => topic));
@@ -460,14 +469,9 @@ export class Controller {
         rules,
       ) ?? [];
       const urgent = [...recovered, ...clean];
-      const changes = urgent.length > 0 ? urgent : this.#balance.decide(
-        image,
-        fenced,
-        (change) => this.handovers.isReady(change.topic, change),
-        ({ topic, index, partitionEpoch }) =>
-          !isLeftAlone(image.topics.get(topic)!) &&
-          !this.handovers.hasResigned(topic, index, partitionEpoch),
-      );
+      const changes = urgent.length > 0
+        ? urgent
+        : this.#plannedChanges(image, { fenced, demoted, isLeftAlone });
       for (const { topic, index, state } of changes) {
         assertNextState(partitionOf(image, topic, index)!, state);
       }
@@ -501,6 +505,26 @@ export class Controller {
         error.operationIndex === 0 && this.#controllerEpoch === controllerEpoch
       ) this.#controllerEpoch = null;
     }
+  }
+
+  /** The changes that can wait until no failover is pending. */
+  #plannedChanges(
+    image: ClusterImage,
+    { fenced, demoted, isLeftAlone }: {
+      readonly fenced: ReadonlySet<number>;
+      readonly demoted: ReadonlySet<number>;
+      readonly isLeftAlone: (topic: TopicImage) => boolean;
+    },
+  ): PartitionChange[] {
+    const isAllowed = ({ topic, index, partitionEpoch }: PartitionChange) =>
+      !isLeftAlone(image.topics.get(topic)!) &&
+      !this.handovers.hasResigned(topic, index, partitionEpoch);
+    const shrinks = this.demotions.decideShrinks(image).filter(isAllowed);
+    return shrinks.length > 0 ? shrinks : this.#balance.decide(image, fenced, {
+      demoted,
+      isReady: (change) => this.handovers.isReady(change.topic, change),
+      isAllowed,
+    });
   }
 
   #lostBy(

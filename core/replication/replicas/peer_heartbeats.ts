@@ -8,11 +8,15 @@
 // A link with a wrong MTU passes small packets, and drops large ones. So once a fetch is overdue,
 // heartbeats are padded until one gets a response.
 //
+// If a heartbeat is overdue, two more are sent on a second connection. A busy broker delays
+// those too. If they overtake it, packets were lost (`link_monitor.ts`).
+//
 // A wrong guess costs a leader election and no committed record, because the successor
-// comes from the ISR. Three rules keep wrong guesses rare:
+// comes from the ISR. These rules keep wrong guesses rare:
 //
 // - Silence is counted in this broker's own timer ticks, so its own pause adds one tick.
 // - A broker that reaches fewer than half of the cluster suspects no other broker.
+// - Neither does a broker that loses packets on most of its links.
 // - A broker that came back twice within a minute gets a longer timeout.
 
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
@@ -27,6 +31,12 @@ import { CLOCK_TOLERANCE_MS, type ClusterClock } from "./cluster_clock.ts";
 import { MINUTE_MS } from "../../platform/base/units.ts";
 import { BROKER_ID_STEP } from "../../platform/config/broker/machine_brokers.ts";
 import { nodesOf } from "../metadata/failure_domains.ts";
+import { ControllerPlacement } from "./controller_placement.ts";
+import {
+  LinkMonitor,
+  type LinkReport,
+  type LossCount,
+} from "./link_monitor.ts";
 
 export const PEER_HEARTBEAT = exchange(
   peerHeartbeatRequest,
@@ -38,6 +48,8 @@ const TICKS_PER_TIMEOUT = 6;
 const START_TICKS = 5 * TICKS_PER_TIMEOUT;
 /** Larger than a jumbo frame. */
 const PADDING = " ".repeat(16 * 1024);
+/** A broker that wakes from a pause serves its connections in any order, so one proves nothing. */
+const OVERTAKING_COUNT = 2;
 const FALSE_ALARM_MEMORY_MS = 60_000;
 /** After its own pause, a broker may take this long to learn that it was replaced. */
 const CATCH_UP_MS = 1000;
@@ -49,6 +61,8 @@ interface PeerHeartbeatsOptions {
   readonly cluster: Pick<ClusterMembership, "brokerId" | "image">;
   /** Connections that carry nothing else. */
   readonly peers: Pick<PeerBrokers, "ask">;
+  /** Second connections, which are used only while a heartbeat is overdue. */
+  readonly sparePeers: Pick<PeerBrokers, "ask">;
   /** `controller.fast.failover.timeout.ms`. */
   readonly timeoutMs: () => number;
   /** `controller.fast.failover.enable`. */
@@ -56,7 +70,7 @@ interface PeerHeartbeatsOptions {
   /** When a broker last responded to a fetch of this one. */
   readonly respondedMs: (brokerId: number) => number;
   readonly isFetchOverdue: (brokerId: number) => boolean;
-  /** Called when the brokers that another one cannot reach have changed. */
+  /** Called when the brokers that another one cannot reach, or the faulty links, have changed. */
   readonly onReport: () => void;
   readonly onSilent: (brokerId: number, brokerEpoch: number) => void;
   readonly onReturned: (brokerId: number) => void;
@@ -70,11 +84,19 @@ interface PeerHeartbeatsOptions {
   readonly logger: Logger;
 }
 
+interface Heartbeat {
+  readonly padding: string;
+  isOvertaken: boolean;
+}
+
 interface Peer {
   readonly epoch: number;
   /** Ticks since it was last heard; it begins at `-START_TICKS`. */
   missedTicks: number;
-  isInFlight: boolean;
+  /** When it last responded to a heartbeat. */
+  heardMs: number;
+  inFlight: Heartbeat | null;
+  isSpareInFlight: boolean;
   /** Whether its heartbeats are padded. */
   isProbed: boolean;
   isSilent: boolean;
@@ -83,6 +105,7 @@ interface Peer {
   clockOffsetMs: number | null;
   /** The brokers that it cannot reach, by its last response. */
   silentBrokers: readonly number[];
+  losses: readonly LossCount[];
   /** Ticks since it first reported that it cannot reach this broker. */
   blockedTicks: number;
   isDiskFull: boolean;
@@ -92,14 +115,14 @@ interface Peer {
 
 /** Sends heartbeats to all other kq brokers. */
 export class PeerHeartbeats {
+  readonly links: LinkMonitor = new LinkMonitor();
+  readonly #placement: ControllerPlacement;
   readonly #options: PeerHeartbeatsOptions;
   readonly #peers = new Map<number, Peer>();
   /** The peers of each other node. The brokers of `brokers.per.machine` share one clock. */
   #otherNodes: readonly (readonly Peer[])[] = [];
   #tickedMs: number;
   #pausedUntilMs = -Infinity;
-  /** Ticks for which the controller has failed to reach a broker that this one reaches. */
-  #controllerCutTicks = 0;
   #cancel: (() => void) | null = null;
   #isClosed = false;
   #wasClockSkewed = false;
@@ -109,6 +132,7 @@ export class PeerHeartbeats {
     this.#options = options;
     this.#tickedMs = options.clock.monotonicMs();
     const { image, brokerId } = options.cluster;
+    this.#placement = new ControllerPlacement(brokerId, this.links);
     const hasOfflinePeer = image.topics.values().some(({ partitions }) =>
       partitions.some(({ replicas }) =>
         replicas.some((id) =>
@@ -133,12 +157,15 @@ export class PeerHeartbeats {
       const peer: Peer = {
         epoch,
         missedTicks: -START_TICKS,
-        isInFlight: false,
+        heardMs: -Infinity,
+        inFlight: null,
+        isSpareInFlight: false,
         isProbed: false,
         isSilent: false,
         hasResponded: false,
         clockOffsetMs: null,
         silentBrokers: [],
+        losses: [],
         blockedTicks: 0,
         isDiskFull: false,
         falseAlarmsMs: [],
@@ -221,6 +248,14 @@ export class PeerHeartbeats {
     ).map(([id]) => id);
   }
 
+  /** The brokers that have responded within some time. */
+  heardWithin(durationMs: number): number[] {
+    const sinceMs = this.#options.clock.monotonicMs() - durationMs;
+    return [...this.#peers].filter(([, { heardMs }]) => heardMs >= sinceMs).map(
+      ([id]) => id,
+    );
+  }
+
   /**
    * Whether a broker is silent, or cannot reach this one. The second counts one timeout
    * later, so that the controller can first replace a leader that no broker reaches.
@@ -297,46 +332,47 @@ export class PeerHeartbeats {
     if (this.#isLate(nowMs)) this.#pausedUntilMs = nowMs + CATCH_UP_MS;
     let heardCount = cluster.image.brokers.size;
     for (const [id, peer] of this.#peers) {
-      if (!peer.isInFlight) void this.#send(id, peer);
+      if (peer.inFlight === null) void this.#send(id, peer);
+      else if (isEnabled()) void this.#tryToOvertake(id, peer, peer.inFlight);
       if (respondedMs(id) > this.#tickedMs) this.#heard(id, peer);
       if (peer.silentBrokers.includes(cluster.brokerId)) peer.blockedTicks++;
       if (++peer.missedTicks > TICKS_PER_TIMEOUT / 2) heardCount--;
     }
-    if (isEnabled() && 2 * heardCount >= cluster.image.brokers.size) {
+    const lossyCount = this.links.lossyPeersOf(cluster.brokerId).length;
+    const { size } = cluster.image.brokers;
+    if (isEnabled() && 2 * heardCount >= size && 2 * lossyCount <= size) {
       for (const [id, peer] of this.#peers) this.#judge(id, peer, nowMs);
     }
     this.#scheduleTick();
     if (this.#peers.keys().some((id) => this.isCut(id))) whileCut();
-    this.#judgeController();
+    this.#judgeLinks(nowMs);
     this.#logClockSkew();
     onTick();
   }
 
-  /**
-   * A leader that cannot reach the controller cannot change its ISR, and a controller that
-   * cannot reach brokers fences them. Only a broker without any cut takes over, so the role
-   * does not go back and forth.
-   */
-  #judgeController(): void {
-    const { cluster: { brokerId, image }, whileControllerCut } = this.#options;
-    const controller = this.#peers.get(image.controllerId);
-    if (controller === undefined) return;
-    const peers = [...this.#peers.values()];
-    // A broker that reaches none of several others is itself at fault.
-    const witnesses = peers.filter(({ silentBrokers }) =>
-      silentBrokers.length < Math.max(2, peers.length)
-    );
-    const isReported = (id: number) =>
-      witnesses.some(({ silentBrokers }) => silentBrokers.includes(id));
-    const hasNoCut = !isReported(brokerId) && peers.every(isResponding);
-    this.#controllerCutTicks = hasNoCut && controller.silentBrokers.length > 0
-      ? this.#controllerCutTicks + 1
-      : 0;
-    // The controller's report is briefly out of date when a broker returns.
-    const isCut = isReported(image.controllerId) ||
-      this.#controllerCutTicks > TICKS_PER_TIMEOUT;
-    if (hasNoCut && isCut) {
-      whileControllerCut(image.controllerId, controller.epoch);
+  #judgeLinks(nowMs: number): void {
+    const { cluster, onReport, whileControllerCut } = this.#options;
+    const { brokerId, image: { controllerId } } = cluster;
+    const reports = new Map<number, LinkReport>();
+    reports.set(brokerId, {
+      isResponding: true,
+      silentBrokers: this.silentBrokers,
+      losses: this.links.losses,
+    });
+    for (const [id, peer] of this.#peers) {
+      const { silentBrokers, losses } = peer;
+      reports.set(id, {
+        isResponding: isResponding(peer),
+        silentBrokers,
+        losses,
+      });
+    }
+    if (this.links.tick(reports, nowMs)) onReport();
+    const controller = this.#peers.get(controllerId);
+    if (
+      controller !== undefined && this.#placement.tick(controllerId, reports)
+    ) {
+      whileControllerCut(controllerId, controller.epoch);
     }
   }
 
@@ -360,14 +396,13 @@ export class PeerHeartbeats {
 
   async #send(brokerId: number, peer: Peer): Promise<void> {
     const { clock, cluster, peers, onReport, onReturned } = this.#options;
-    peer.isInFlight = true;
     peer.isProbed ||= this.#options.isFetchOverdue(brokerId);
     const sentMs = clock.monotonicMs();
-    const response = await peers.ask(brokerId, PEER_HEARTBEAT, {
-      padding: peer.isProbed ? PADDING : "",
-    })
+    const padding = peer.isProbed ? PADDING : "";
+    peer.inFlight = { padding, isOvertaken: false };
+    const response = await peers.ask(brokerId, PEER_HEARTBEAT, { padding })
       .catch(() => null);
-    peer.isInFlight = false;
+    peer.inFlight = null;
     if (response === null || this.#isClosed) return;
     if (this.#peers.get(brokerId) !== peer) return;
     peer.isProbed = false;
@@ -381,6 +416,8 @@ export class PeerHeartbeats {
     const isChanged =
       response.silentBrokers.join() !== peer.silentBrokers.join();
     peer.silentBrokers = response.silentBrokers;
+    peer.losses = response.losses;
+    peer.heardMs = nowMs;
     peer.isDiskFull = response.isDiskFull;
     if (!peer.silentBrokers.includes(cluster.brokerId)) peer.blockedTicks = 0;
     if (wasCut && !this.isCut(brokerId)) onReturned(brokerId);
@@ -389,6 +426,26 @@ export class PeerHeartbeats {
     if (peer.hasResponded) return;
     peer.hasResponded = true;
     this.#options.onReached();
+  }
+
+  async #tryToOvertake(
+    brokerId: number,
+    peer: Peer,
+    overdue: Heartbeat,
+  ): Promise<void> {
+    if (peer.isSpareInFlight || overdue.isOvertaken) return;
+    const { clock, sparePeers } = this.#options;
+    const { padding } = overdue;
+    for (let count = 0; count < OVERTAKING_COUNT; count++) {
+      peer.isSpareInFlight = true;
+      const response = await sparePeers.ask(brokerId, PEER_HEARTBEAT, {
+        padding,
+      }).catch(() => null);
+      peer.isSpareInFlight = false;
+      if (response === null || peer.inFlight !== overdue) return;
+    }
+    overdue.isOvertaken = true;
+    this.links.recordLoss(brokerId, clock.monotonicMs());
   }
 
   #heard(brokerId: number, peer: Peer): void {

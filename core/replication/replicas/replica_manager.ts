@@ -54,6 +54,7 @@ export class ReplicaManager {
   readonly #fetchers: ReplicaFetcherManager;
   readonly #reports: AlterPartitionManager;
   readonly #heartbeatPeers: PeerBrokers;
+  readonly #sparePeers: PeerBrokers;
   readonly #handoverPeers: PeerBrokers;
   readonly #stopFollowing: () => void;
   #cancelLook: () => void = () => {};
@@ -115,17 +116,20 @@ export class ReplicaManager {
       logger,
     });
     const timeoutMs = () => config()["controller.fast.failover.timeout.ms"];
-    this.#heartbeatPeers = new PeerBrokers({
+    const heartbeatOptions = {
       host,
       cluster,
       config,
       security,
       timeoutMs: () => 2 * timeoutMs(),
-    });
+    };
+    this.#heartbeatPeers = new PeerBrokers(heartbeatOptions);
+    this.#sparePeers = new PeerBrokers(heartbeatOptions);
     const heartbeats = this.heartbeats = new PeerHeartbeats({
       clock: options.clock,
       cluster,
       peers: this.#heartbeatPeers,
+      sparePeers: this.#sparePeers,
       timeoutMs,
       isEnabled: () => config()["controller.fast.failover.enable"],
       respondedMs: (brokerId) => respondedMs.get(brokerId) ?? -Infinity,
@@ -244,6 +248,7 @@ export class ReplicaManager {
     this.heartbeats.close();
     this.#lookups.close();
     this.#heartbeatPeers.close();
+    this.#sparePeers.close();
     this.#handoverPeers.close();
     this.#controller.close();
   }

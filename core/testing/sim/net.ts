@@ -76,7 +76,7 @@ export class SimNet {
   /** By sending node. */
   readonly #packetMaxBytes = new Map<string, number>();
   #firewallIdleMs = Infinity;
-  /** The fraction of packets that are lost, by node. */
+  /** The fraction of packets that are lost, by `from>to`. */
   readonly #lossFractions = new Map<string, number>();
   #nextPort = 40_000;
 
@@ -148,9 +148,9 @@ export class SimNet {
     this.#packetMaxBytes.set(from, maxBytes);
   }
 
-  /** Drops a fraction of the packets to and from a node. TCP sends them again, with a backoff. */
-  losePackets(node: string, fraction: number): void {
-    this.#lossFractions.set(node, fraction);
+  /** Drops a fraction of the packets between two nodes. TCP sends them again, with a backoff. */
+  losePackets(a: string, b: string, fraction: number): void {
+    this.#lossFractions.set(`${a}>${b}`, fraction).set(`${b}>${a}`, fraction);
   }
 
   /** Adds latency to all traffic from one node to another; 0 removes it. */
@@ -371,8 +371,7 @@ export class SimNet {
   }
 
   #isLost(from: string, to: string): boolean {
-    const fraction = this.#lossFractions.get(from) ??
-      this.#lossFractions.get(to);
+    const fraction = this.#lossFractions.get(`${from}>${to}`);
     return fraction !== undefined && from !== to &&
       this.#random.chance(fraction);
   }

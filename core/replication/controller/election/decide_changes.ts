@@ -34,11 +34,13 @@ export function decideChanges(
     readonly lostBy?: (topic: string, index: number) => readonly number[];
     /** Brokers in controlled shutdown, or crashed: another in-sync replica leads if there is one. */
     readonly fenced?: ReadonlySet<number>;
+    /** Brokers with a faulty link, which are elected last. */
+    readonly demoted?: ReadonlySet<number>;
   },
 ): PartitionChange[] {
   const liveBrokers = new Set(image.brokers.keys());
-  const { fenced = NONE } = rules;
-  const maintenance = brokersInMaintenance(image);
+  const { fenced = NONE, demoted = NONE } = rules;
+  const maintenance = brokersInMaintenance(image).union(demoted);
   const newlyLed: PartitionChange[] = [];
   const rest: PartitionChange[] = [];
   for (const topic of rules.topics ?? image.topics.values()) {

@@ -40,6 +40,8 @@ interface LeaderAdminOptions {
   readonly image: () => ClusterImage;
   /** Compares logs for unclean elections. */
   readonly recovery?: Pick<UncleanRecovery, "compareNow"> | null;
+  /** Whether the controller has demoted a broker because of a faulty link. */
+  readonly isDemoted: (brokerId: number) => boolean;
   /** Runs a change as controller; see `Controller.change`. */
   readonly asController: <T>(
     run: (controllerEpoch: ControllerEpoch) => Promise<T>,
@@ -53,7 +55,7 @@ interface LeaderAdminOptions {
 
 /** Runs the requested election for one partition; the contract is `ClusterMembership`'s. */
 export async function electLeader(
-  { znodes, image, asController, waitFor, recovery, handovers }:
+  { znodes, image, asController, waitFor, recovery, handovers, isDemoted }:
     LeaderAdminOptions,
   options: ElectLeaderOptions,
 ): Promise<void> {
@@ -67,6 +69,12 @@ export async function electLeader(
     controllerEpoch: ControllerEpoch,
   ): Promise<(() => Promise<void>) | null> => {
     const { state, partitionEpoch } = decide(image(), options, compared);
+    if (options.election === "preferred" && isDemoted(state.leader)) {
+      throw new KafkaError(
+        "PREFERRED_LEADER_NOT_AVAILABLE",
+        `Broker ${state.leader}, the preferred leader, is demoted until its network links have worked for a minute; see kq cluster health.`,
+      );
+    }
     const change = { index, state };
     if (!handovers.isReady(topic, change)) {
       return () => handovers.untilReady(topic, [change]);

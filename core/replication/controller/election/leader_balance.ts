@@ -41,14 +41,20 @@ export class LeaderBalance {
   decide(
     image: ClusterImage,
     fenced: ReadonlySet<number>,
-    isReady: (change: PartitionChange) => boolean = () => true,
-    isAllowed: (change: PartitionChange) => boolean = () => true,
+    { demoted = new Set(), isReady = () => true, isAllowed = () => true }: {
+      /** Brokers with a faulty link. */
+      readonly demoted?: ReadonlySet<number>;
+      readonly isReady?: (change: PartitionChange) => boolean;
+      readonly isAllowed?: (change: PartitionChange) => boolean;
+    } = {},
   ): PartitionChange[] {
     const { isEnabled, everyMs, percentage } = this.#settings();
-    const maintenance = brokersInMaintenance(image);
-    const demotions = decideDemotions(image, maintenance, fenced).filter(
-      isAllowed,
-    ).filter(isReady);
+    const maintenance = brokersInMaintenance(image).union(demoted);
+    const direct = decideDemotions(image, maintenance, fenced);
+    // The other end of a cut link can catch up only from a third broker, which may be in maintenance.
+    const demotions =
+      (direct.length > 0 ? direct : decideDemotions(image, demoted, fenced))
+        .filter(isAllowed).filter(isReady);
     if (demotions.length > 0 || !isEnabled) return demotions;
     const nowMs = this.#clock.monotonicMs();
     const due = dueBrokers(image, this.#restored);

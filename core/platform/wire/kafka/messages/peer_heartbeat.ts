@@ -46,5 +46,7 @@ export const peerHeartbeatResponse = message({
     /** Whether a log directory is at `log.dirs.min.free.bytes`. */
     isDiskFull: { type: "bool", tag: 1 },
     padding: { type: "string", tag: 2 },
+    /** How many of this broker's heartbeats to each broker lost packets within the last minute. */
+    losses: { tag: 3, array: { brokerId: "int32", count: "int32" } },
   },
 });

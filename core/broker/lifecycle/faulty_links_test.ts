@@ -1,0 +1,161 @@
+// The controller demotes one end of a faulty link, and no broker of a cluster that is only busy.
+
+import {
+  deepEqual,
+  doesNotMatch,
+  equal,
+  ok,
+  rejects,
+} from "node:assert/strict";
+import { sleep } from "../../platform/host/host.ts";
+import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import type { PartitionImage } from "../../replication/metadata/cluster_image.ts";
+import { MAINTENANCE_KEY } from "../../replication/metadata/maintenance.ts";
+import {
+  type BrokerWorld,
+  withBrokers,
+} from "../../testing/fixtures/broker_world.ts";
+
+interface Scene {
+  readonly world: BrokerWorld;
+  /** The controller at the start. */
+  readonly cluster: ClusterMembership;
+  /** The other two brokers. */
+  readonly low: number;
+  readonly high: number;
+  readonly partitions: (topic?: string) => readonly PartitionImage[];
+  readonly leaders: () => number[];
+  readonly wait: (durationMs: number) => Promise<void>;
+}
+
+/** Broker N is the preferred leader of partition N - 1 of the topic `t`. */
+function withScene(test: (scene: Scene) => Promise<void>): Promise<void> {
+  return withBrokers(3, async (world) => {
+    const { controllerId } = world.broker(1).broker.cluster.image;
+    const { cluster } = world.broker(controllerId).broker;
+    const [low, high] = [1, 2, 3].filter((id) => id !== controllerId);
+    const assignments = new Map([[1, 2, 3], [2, 3, 1], [3, 1, 2]].entries());
+    await cluster.createTopic({ name: "t", assignments });
+    const partitions = (topic = "t") =>
+      cluster.image.topics.get(topic)!.partitions;
+    const leaders = () => partitions().map(({ leader }) => leader);
+    const wait = (durationMs: number) => sleep(world.zk.host.clock, durationMs);
+    await wait(2000);
+    await test({ world, cluster, low, high, partitions, leaders, wait });
+    world.zk.net.heal();
+  }, {
+    overridesOf: () => ({
+      "min.insync.replicas": 2,
+      "zookeeper.session.timeout.ms": 18_000,
+    }),
+  });
+}
+
+Deno.test("one end of a cut link leads only what it must, until the link has worked for a minute", () =>
+  withScene(
+    async ({ world, cluster, low, high, partitions, leaders, wait }) => {
+      await cluster.createTopic({
+        name: "single",
+        assignments: new Map([[0, [high]]]),
+      });
+      world.zk.net.partition(`b${low}`, `b${high}`);
+      await wait(11_000);
+      ok(!leaders().includes(high));
+      ok(partitions().every(({ isr }) => isr.length >= 2));
+      equal(partitions("single")[0].leader, high);
+      equal(cluster.image.brokerDefaultConfig.get(MAINTENANCE_KEY), undefined);
+      await cluster.createTopic({
+        name: "new",
+        assignments: new Map([[0, [high, cluster.brokerId]]]),
+      });
+      equal(partitions("new")[0].leader, cluster.brokerId);
+      world.zk.net.heal();
+      await wait(58_000);
+      ok(!leaders().includes(high));
+      ok(partitions().every(({ isr }) => isr.length === 3));
+      await rejects(
+        cluster.electLeader({
+          topic: "t",
+          index: high - 1,
+          election: "preferred",
+        }),
+        /is demoted until/,
+      );
+      await wait(6000);
+      deepEqual(leaders(), [1, 2, 3]);
+    },
+  ));
+
+Deno.test("the end of a cut link that is in maintenance is demoted, and stays in maintenance", () =>
+  withScene(async ({ world, cluster, low, high, leaders, wait }) => {
+    await cluster.setBrokerConfig(null, new Map([[MAINTENANCE_KEY, `${low}`]]));
+    world.zk.net.partition(`b${low}`, `b${high}`);
+    await wait(11_000);
+    deepEqual([...cluster.demoted.keys()], [low]);
+    world.zk.net.heal();
+    await wait(65_000);
+    equal(cluster.demoted.size, 0);
+    ok(!leaders().includes(low));
+  }));
+
+Deno.test("leadership crosses a cut link through a broker in maintenance", () =>
+  withScene(async ({ world, cluster, low, high, leaders, wait }) => {
+    await cluster.setBrokerConfig(
+      null,
+      new Map([[MAINTENANCE_KEY, `${cluster.brokerId}`]]),
+    );
+    world.zk.net.partition(`b${low}`, `b${high}`);
+    await wait(15_000);
+    deepEqual(leaders(), [low, low, low]);
+  }));
+
+Deno.test("a broker that loses packets is only in the ISRs that need it", () =>
+  withScene(async ({ world, cluster, low, high, partitions, wait }) => {
+    await cluster.createTopic({
+      name: "pair",
+      assignments: new Map([[0, [low, high]]]),
+    });
+    for (const id of [high, cluster.brokerId]) {
+      world.zk.net.losePackets(`b${low}`, `b${id}`, 0.3);
+    }
+    await wait(60_000);
+    const before = partitions();
+    ok(before.every(({ isr }) => isr.length === 2 && !isr.includes(low)));
+    await wait(120_000);
+    deepEqual(partitions(), before);
+    world.zk.net.heal();
+    await wait(10_000);
+    deepEqual(partitions(), before);
+    equal(partitions("pair")[0].isr.length, 2);
+    await world.broker(high).stop();
+    await wait(3000);
+    ok(partitions().every(({ isr }) => isr.includes(low)));
+  }));
+
+Deno.test("the controller leaves a link that loses packets, and then stays", () =>
+  withScene(async ({ world, cluster, low, high, wait }) => {
+    world.zk.net.losePackets(`b${low}`, `b${cluster.brokerId}`, 0.3);
+    await wait(60_000);
+    const { controllerId, controllerEpoch } = cluster.image;
+    equal(controllerId, high);
+    await wait(120_000);
+    equal(cluster.image.controllerEpoch, controllerEpoch);
+    equal(world.broker(high).broker.cluster.demoted.size, 1);
+  }));
+
+Deno.test("ten minutes of pauses and slow links demote no broker", () =>
+  withScene(async ({ world, low, high, wait }) => {
+    const { random, clock } = world.zk.host;
+    const endMs = clock.monotonicMs() + 600_000;
+    world.zk.net.slow(`b${low}`, `b${high}`, 300);
+    await Promise.all(world.machines.map(async (machine) => {
+      while (clock.monotonicMs() < endMs) {
+        const pauseMs = 8000 * random() ** 4;
+        machine.stall(pauseMs);
+        await wait(pauseMs + 3000 * random());
+      }
+    }));
+    for (const id of [1, 2, 3]) {
+      doesNotMatch(world.broker(id).lines.join("\n"), /Demoted/);
+    }
+  }));

@@ -1,0 +1,143 @@
+// Treats one end of each faulty link like a broker in maintenance, so that all leaders and
+// coordinators can reach each other. The marks exist only in the controller's memory.
+//
+// Across a cut link, the leaders shrink their ISRs themselves. A broker that loses packets
+// would stay in them and delay every write, so it is also kept out of the ISRs that can
+// do without it.
+
+import { INFO, type Logger, WARN } from "../../../platform/base/logger.ts";
+import { type ClusterImage, recoveryOf } from "../../metadata/cluster_image.ts";
+import {
+  effectiveMinIsr,
+  isrMembers,
+} from "../../metadata/eligible_replicas.ts";
+import {
+  coverLinks,
+  type LinkState,
+  otherEnds,
+} from "../../metadata/link_faults.ts";
+import { brokersInMaintenance } from "../../metadata/maintenance.ts";
+import { brokerList } from "../../metadata/replica_logs.ts";
+import type { PartitionChange } from "./decide_changes.ts";
+
+/** Even with `min.insync.replicas=1`, a slow second replica is better than none. */
+const ISR_KEPT_MIN = 2;
+
+export interface Demotion {
+  /** The other ends of its faulty links. */
+  readonly peers: readonly number[];
+  readonly isLossy: boolean;
+}
+
+export class LinkDemotions {
+  readonly #links: () => LinkState | null;
+  readonly #logger: Logger;
+  #demoted: ReadonlyMap<number, Demotion> = new Map();
+
+  constructor(links: () => LinkState | null, logger: Logger) {
+    this.#links = links;
+    this.#logger = logger;
+  }
+
+  /** By broker id. */
+  get demoted(): ReadonlyMap<number, Demotion> {
+    return this.#demoted;
+  }
+
+  /** Call it when this broker stops being the controller. */
+  clear(): void {
+    this.#demoted = new Map();
+  }
+
+  /** Chooses the brokers to demote, and returns their ids. */
+  update(image: ClusterImage): ReadonlySet<number> {
+    const before = this.#demoted;
+    const links = this.#links();
+    if (links !== null) this.#demoted = decideDemoted(image, links, before);
+    for (const [id, { peers, isLossy }] of this.#demoted) {
+      if (before.has(id)) continue;
+      this.#logger(
+        `Demoted broker ${id}, because its link to ${brokerList(peers)} ${
+          isLossy ? "loses packets" : "is cut"
+        }; other brokers lead until the link has worked for a minute. Check the network and the firewall`,
+        WARN,
+      );
+    }
+    for (const id of before.keys()) {
+      if (this.#demoted.has(id) || !image.brokers.has(id)) continue;
+      this.#logger(
+        `Broker ${id} is no longer demoted, and may lead again`,
+        INFO,
+      );
+    }
+    return new Set(this.#demoted.keys());
+  }
+
+  /** Whether a follower must stay out of a partition's ISR. */
+  isExcluded(
+    image: ClusterImage,
+    name: string,
+    index: number,
+    brokerId: number,
+  ): boolean {
+    const isLossy = (id: number): boolean =>
+      this.#demoted.get(id)?.isLossy === true;
+    const topic = image.topics.get(name);
+    const partition = topic?.partitions[index];
+    if (!isLossy(brokerId) || !topic || !partition) return false;
+    const minIsr = effectiveMinIsr(image, topic, partition);
+    const others = partition.isr.filter((id) =>
+      !isLossy(id) && image.brokers.has(id)
+    );
+    return minIsr !== null && others.includes(partition.leader) &&
+      others.length >= Math.max(minIsr, ISR_KEPT_MIN);
+  }
+
+  /** Removes the excluded followers from the ISRs. */
+  decideShrinks(image: ClusterImage): PartitionChange[] {
+    if (!this.#demoted.values().some(({ isLossy }) => isLossy)) return [];
+    return [...image.topics.values()].flatMap((topic) =>
+      topic.partitions.flatMap((partition) => {
+        const { index, leader, leaderEpoch, isr, partitionEpoch } = partition;
+        const kept = isrMembers(partition).filter(({ id }) =>
+          !this.isExcluded(image, topic.name, index, id)
+        );
+        if (kept.length === isr.length) return [];
+        const state = {
+          ...recoveryOf(partition),
+          leader,
+          leaderEpoch: leaderEpoch + 1,
+          isr: kept.map(({ id }) => id),
+          isrEpochs: kept.map(({ epoch }) => epoch),
+        };
+        return [{ topic: topic.name, index, state, partitionEpoch }];
+      })
+    );
+  }
+}
+
+/** Of two ends with equally many faults, one that already leads nothing is preferred. */
+function decideDemoted(
+  image: ClusterImage,
+  state: LinkState,
+  before: ReadonlyMap<number, Demotion>,
+): Map<number, Demotion> {
+  const faults = state.faults.filter(({ link }) =>
+    link.every((id) => image.brokers.has(id))
+  );
+  const links = faults.map(({ link }) => link);
+  const maintenance = brokersInMaintenance(image);
+  const ids = coverLinks(
+    links,
+    (a, b) =>
+      Number(maintenance.has(b)) - Number(maintenance.has(a)) ||
+      Number(before.has(b)) - Number(before.has(a)) ||
+      state.lossCountOf(b) - state.lossCountOf(a),
+  );
+  return new Map(ids.map((id) => [id, {
+    peers: otherEnds(links, id),
+    isLossy: faults.some(({ link, kind }) =>
+      kind === "lossy" && link.includes(id)
+    ),
+  }]));
+}

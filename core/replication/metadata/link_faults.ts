@@ -1,0 +1,50 @@
+// Faults of the network links between brokers. They are measured, and never stored.
+
+/** A broker reports another as responding for this long after a heartbeat response. */
+export const RESPONDING_MS = 1500;
+
+/** The ids of a link's two ends, the lower first. */
+export type Link = readonly [number, number];
+
+export interface LinkFault {
+  readonly link: Link;
+  /** `cut`: one end cannot reach the other. `lossy`: lost packets delay the responses. */
+  readonly kind: "cut" | "lossy";
+}
+
+/** What one broker knows about all links. */
+export interface LinkState {
+  /** The links that have failed within the last minute. An end may be offline by now. */
+  readonly faults: readonly LinkFault[];
+  /** How many heartbeats to and from a broker were recently delayed by lost packets. */
+  lossCountOf(brokerId: number): number;
+}
+
+export function linkBetween(a: number, b: number): Link {
+  return a < b ? [a, b] : [b, a];
+}
+
+/** The brokers at the other end of a broker's links, in ascending order. */
+export function otherEnds(links: readonly Link[], brokerId: number): number[] {
+  const ids = new Set(links.filter((link) => link.includes(brokerId)).flat());
+  ids.delete(brokerId);
+  return [...ids].sort((a, b) => a - b);
+}
+
+/**
+ * Picks few brokers that include an end of every link: first those with the most links.
+ *
+ * @param compare Breaks a tie, as in a sort. After that, the higher id is picked.
+ */
+export function coverLinks(
+  links: readonly Link[],
+  compare: (a: number, b: number) => number = () => 0,
+): number[] {
+  if (links.length === 0) return [];
+  const countOf = (id: number): number => otherEnds(links, id).length;
+  const [first] = [...new Set(links.flat())].sort((a, b) =>
+    countOf(b) - countOf(a) || compare(a, b) || b - a
+  );
+  const rest = links.filter((link) => !link.includes(first));
+  return [first, ...coverLinks(rest, compare)];
+}
