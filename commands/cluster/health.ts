@@ -23,13 +23,15 @@ import {
 } from "../../core/tools/health/health_checks.ts";
 import { describesCluster } from "../../core/tools/access/visibility.ts";
 import { maintenanceLine } from "../../core/tools/brokers/broker_marks.ts";
+import { demotionLine } from "../../core/tools/health/link_health.ts";
 import { colored } from "../../core/tools/cli/formats/color.ts";
 import { fullBrokers } from "../../core/tools/brokers/connections.ts";
 
 export default command({
   details: `
     Exits with 1, and prints why, if an acks=all write, an offset commit or a metadata change would
-    fail, a broker or a voter is offline or unreachable, a partition is under-replicated, an
+    fail, a broker or a voter is offline or unreachable, a link between two nodes is blocked or
+    loses packets, a partition is under-replicated, an
     internal topic still needs replicas to survive a restart, or a broker reports lost records or a
     bad replica. Also prints how many more failures of nodes, and of racks or machines, the cluster
     survives.`,
@@ -77,6 +79,7 @@ export default command({
         const line of [
           ...problems,
           ...health.maintenanceBrokers.map(maintenanceLine),
+          ...health.demotedBrokers.map(demotionLine),
           ...toleranceLines(health),
         ]
       ) {
@@ -122,6 +125,7 @@ function documentOf(
     partitions,
     missingBrokers,
     maintenanceBrokers,
+    demotedBrokers,
     troubled,
     problems,
     voters,
@@ -144,6 +148,7 @@ function documentOf(
     brokers: [...liveBrokers].sort((a, b) => a - b),
     missingBrokers,
     maintenanceBrokers,
+    demotedBrokers: demotedBrokers.map(({ id }) => id),
     topicCount,
     partitionCount: partitions.length,
     unavailable: rows(troubled.unavailable),

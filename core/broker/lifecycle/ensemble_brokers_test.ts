@@ -30,7 +30,10 @@ import {
 } from "../../platform/wire/kafka/messages/find_coordinator.ts";
 import { caseCount } from "../../testing/thoroughness.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
-import { dataHealth } from "../../tools/health/data_health.ts";
+import {
+  brokerReports,
+  judgeDataHealth,
+} from "../../tools/health/data_health.ts";
 
 await loadLazyModules();
 
@@ -530,7 +533,8 @@ Deno.test("health reports a broker whose metadata writes are denied", () =>
     const broker = await world.start(1);
     const host = world.host(1);
     const admin = createAdmin(host, { "bootstrap.servers": "b1:9092" });
-    const problems = async () => (await dataHealth(admin, [1])).problems.join();
+    const problems = async () =>
+      judgeDataHealth(await brokerReports(admin, [1])).problems.join();
     const zk = await connectZooKeeper({
       host,
       connect: "zk:2181/kafka/main",

@@ -9,7 +9,10 @@ import {
 } from "../../testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { dataHealth } from "../../tools/health/data_health.ts";
+import {
+  brokerReports,
+  judgeDataHealth,
+} from "../../tools/health/data_health.ts";
 import { MetadataWrites } from "./metadata_writes.ts";
 
 await loadLazyModules();
@@ -57,7 +60,7 @@ Deno.test("a connected broker whose writes do not complete logs that, and health
   withCombinedNodes(async (world) => {
     const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
     const problems = async () =>
-      (await dataHealth(admin, world.ids)).problems.join();
+      judgeDataHealth(await brokerReports(admin, world.ids)).problems.join();
     let isThrottled = true;
     for (const replica of replicasOf(world)) {
       const submit = replica.submit.bind(replica);

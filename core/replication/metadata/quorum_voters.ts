@@ -35,7 +35,8 @@ export function majorityOf(voterCount: number): number {
 /** What an operator can do about voters that are offline. */
 export function offlineVoterAdvice(ids: readonly number[]): string {
   const [id] = ids;
-  return "start the node, on an empty disk if its data is lost; " +
+  return "if the node is running, check the network; otherwise " +
+    "start the node, on an empty disk if its data is lost; " +
     `or start a new node and run kq broker replace ${id} NEW; ` +
     `to remove only the voter, begin with kq kraft remove-voter ${id} --dry-run`;
 }

@@ -20,12 +20,17 @@ import { isLoopback } from "../../platform/base/ip_network.ts";
 import {
   type Check,
   type ExaminedZooCfg,
+  type Finding,
   type Findings,
   ofEach,
   openFindings,
 } from "./check.ts";
 import { divergenceFinding } from "./voter_check.ts";
-import { NotAvailableError, type Texts } from "./examined_cluster.ts";
+import {
+  type ExaminedCluster,
+  NotAvailableError,
+  type Texts,
+} from "./examined_cluster.ts";
 import { zookeeperProperties } from "../cli/jaas_file.ts";
 import { openZnodes } from "../../client/zookeeper/znode_acl.ts";
 import {
@@ -33,10 +38,12 @@ import {
   RESPONSE_TIMEOUT_MS,
   serversOf,
 } from "../health/ensemble_health.ts";
+import { nodesOf } from "../../replication/metadata/failure_domains.ts";
 
 export const coordinatorChecks: readonly Check[] = [{
   name: "coordinators",
-  ...ofBrokers(ensembleFindings),
+  ofFile: ({ host, texts }) => ensembleFindings(host, texts),
+  ofCluster: quorumFindings,
   ofZooCfg: ({ membership }) => even(membership?.members.voterCount ?? 1),
 }, {
   name: "open-coordinators",
@@ -80,6 +87,24 @@ function ofBrokers(
     ofCluster: async (cluster) =>
       look(cluster.host, await cluster.brokerTexts(cluster.brokers[0].id)),
   };
+}
+
+/** No setting names the voters of a dynamic quorum, so its leader is asked. */
+async function quorumFindings(cluster: ExaminedCluster): Promise<Findings> {
+  const texts = await cluster.brokerTexts(cluster.brokers[0].id);
+  if (texts.get(CONNECT) || texts.get("controller.quorum.voters")) {
+    return await ensembleFindings(cluster.host, texts);
+  }
+  const { voters, brokers } = await cluster.health();
+  if (voters.length === 0) return [];
+  const nodes = nodesOf(
+    brokers.map((each) => ({ ...each, endpoints: [each] })),
+  );
+  // Otherwise the even count costs no failure that the brokers could survive, and may be a step of a change.
+  const isFragile = voters.length === 2 && nodes.length > 2;
+  return even(voters.length).map((finding) =>
+    isFragile ? finding : { note: `${finding.what}; ${finding.why}` }
+  );
 }
 
 /** The voters are counted as the ensemble reports them, or else as the settings name them. */
@@ -133,7 +158,7 @@ async function ensembleFindings(host: Host, texts: Texts): Promise<Findings> {
   ];
 }
 
-function even(count: number): Findings {
+function even(count: number): Finding[] {
   return count % 2 === 1 ? [] : [{
     what: `${count} coordinators vote`,
     why: `they tolerate no more failures than ${count - 1} would`,

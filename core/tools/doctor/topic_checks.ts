@@ -11,13 +11,17 @@ const UNCLEAN_HURTS =
 
 export const topicChecks: readonly Check[] = [{
   name: "health",
-  ofCluster: async (cluster) =>
-    (await cluster.health()).problems.map((what) => ({
+  ofCluster: async (cluster) => {
+    const { problems, isNodeDown } = await cluster.health();
+    const first = isNodeDown
+      ? "start offline brokers (for a lost machine, see kq broker replace --help) and check the disks"
+      : "check the network, the disks and the brokers' logs";
+    return problems.map((what) => ({
       what,
       why: "clients fail now, or will after the next broker failure",
-      mend:
-        "start offline brokers (for a lost machine, see kq broker replace --help) and check the disks, then kq wait cluster --healthy",
-    })),
+      mend: `${first}, then kq wait cluster --healthy`,
+    }));
+  },
 }, {
   name: "replication",
   ofCluster: ({ topics, brokers }) => {

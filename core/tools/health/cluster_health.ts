@@ -3,7 +3,11 @@
 import type { Admin } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import type { ClusterNode } from "../../client/metadata.ts";
-import { type BadReplica, dataHealth } from "./data_health.ts";
+import {
+  type BadReplica,
+  brokerReports,
+  judgeDataHealth,
+} from "./data_health.ts";
 import {
   describeTolerance,
   type FaultTolerance,
@@ -23,6 +27,14 @@ import {
 } from "./min_isr_bounds.ts";
 import { hiddenByAcls } from "../access/visibility.ts";
 import { voterFindings } from "./voters.ts";
+import { brokerList } from "../../replication/metadata/replica_logs.ts";
+import {
+  CHECK_NETWORK,
+  type DemotedBroker,
+  linkHealth,
+} from "./link_health.ts";
+import { hiddenFromClient, runningWithoutSession } from "./running_nodes.ts";
+import { blockedLine } from "./voter_views.ts";
 
 export interface ClusterHealth {
   /** True if ACLs hide topics from this user. */
@@ -38,6 +50,9 @@ export interface ClusterHealth {
   readonly missingBrokers: readonly number[];
   /** Maintenance is deliberate, so it is not a problem. */
   readonly maintenanceBrokers: readonly number[];
+  readonly demotedBrokers: readonly DemotedBroker[];
+  /** Whether a node is offline or unresponsive, and nothing shows that it is running. */
+  readonly isNodeDown: boolean;
   /** Partitions by problem; `atMinIsr` does not count as unhealthy. */
   readonly troubled: Readonly<Record<Trouble, readonly DescribedPartition[]>>;
   /** One line each; none if the cluster is healthy. */
@@ -53,7 +68,7 @@ export interface ClusterHealth {
 export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const topics = await admin.listTopics({ includeInternal: true });
   const names = topics.map(({ name }) => name);
-  const [described, { nodes: brokers }] = await Promise.all([
+  const [described, { nodes: brokers, controllerId }] = await Promise.all([
     admin.describeTopics(names),
     admin.describeCluster(),
   ]);
@@ -62,29 +77,40 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     names,
     await replicaFacts(admin, names),
   );
-  const { facts, minInSyncMax } = bounds;
+  const { minInSyncMax } = bounds;
   // A topic that was deleted in the meantime has none.
   const partitions = await refreshUnderReplicated(
     admin,
     described.flatMap((topic) => topic.partitions),
-    facts,
+    bounds.facts,
   );
-  const { liveBrokers } = facts;
+  const { liveBrokers } = bounds.facts;
   const hidden = await hiddenByAcls(admin, "topics");
-  const [{ differences, absent, brokerId }, data] = await Promise.all([
+  const [reports, views] = await Promise.all([
+    brokerReports(admin, liveBrokers),
     voterFindings(admin),
-    dataHealth(admin, liveBrokers),
   ]);
-  // Last, because a request that waits for a quorum delays all others on its connection.
-  const { voters, isQuorumDown, problems: quorumProblems } = await quorumHealth(
-    admin,
-    absent,
-    brokerId,
-  );
   const missing = new Set(
     partitions.flatMap(({ replicas }) => replicas)
       .filter((id) => !liveBrokers.has(id)),
   );
+  const unreachable = await hiddenFromClient(admin, reports);
+  const cutOff = await runningWithoutSession(admin, [
+    ...missing,
+    ...views.absent,
+  ]);
+  const running = views.running.union(unreachable).union(cutOff);
+  const data = judgeDataHealth(reports, unreachable);
+  const links = linkHealth(reports);
+  // Last, because a request that waits for a quorum delays all others on its connection.
+  const { voters, isQuorumDown, problems: quorumProblems } = await quorumHealth(
+    admin,
+    { ...views, running },
+  );
+  const facts = unreachable.has(controllerId)
+    ? { ...bounds.facts, controllerId }
+    : bounds.facts;
+  const blocked = views.blocked.filter(({ isHarmless }) => !isHarmless);
   const troubled = {
     unavailable: [] as DescribedPartition[],
     underMinIsr: [] as DescribedPartition[],
@@ -109,7 +135,15 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const toleranceWith = (
     minInSync: ReadonlyMap<string, number>,
   ): FaultTolerance =>
-    faultTolerance({ brokers, voters, isQuorumDown, partitions, minInSync });
+    faultTolerance({
+      brokers,
+      voters,
+      isQuorumDown,
+      partitions,
+      minInSync,
+      faultyLinks: links.faulty,
+      blocked,
+    });
   const tolerance = toleranceWith(facts.minInSync);
   const uncertain = uncertainTopics(partitions, bounds);
   const isToleranceCertain = uncertain.length === 0 ||
@@ -128,19 +162,35 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     missingBrokers,
     troubled,
     problems: [
-      ...problemsOf({ facts, missingBrokers, troubled }),
+      ...problemsOf({ facts, missingBrokers, troubled }, cutOff),
       ...fragile.map((name) =>
         `${name} survives no node failure until the controller has added its replicas (kq reassign status)`
       ),
       ...quorumProblems,
+      ...blocked.map(blockedLine),
+      ...links.problems,
       ...sharedAddresses(brokers),
       ...data.problems,
       ...hidden === null ? [] : [hidden],
     ],
-    dataProblems: [...data.dataProblems, ...data.clockProblems, ...differences],
+    dataProblems: [
+      ...data.dataProblems,
+      ...data.clockProblems,
+      ...views.differences,
+    ],
     maintenanceBrokers: data.maintenanceBrokers,
+    demotedBrokers: links.demoted,
+    isNodeDown: [
+      ...missing,
+      ...views.absent,
+      ...voters.filter(({ isOnline }) => !isOnline).map(({ id }) => id),
+      ...reports.filter(({ error }) => error !== null).map(({ id }) => id),
+    ].some((id) => !running.has(id)),
     badReplicas: data.badReplicas,
-    caveats: unchecked.length === 0 ? [] : [uncheckedMinIsrLine(unchecked)],
+    caveats: [
+      ...unchecked.length === 0 ? [] : [uncheckedMinIsrLine(unchecked)],
+      ...views.blocked.filter(({ isHarmless }) => isHarmless).map(blockedLine),
+    ],
   };
 }
 
@@ -190,16 +240,21 @@ function problemsOf(
     ClusterHealth,
     "facts" | "missingBrokers" | "troubled"
   >,
+  cutOff: ReadonlySet<number>,
 ): string[] {
   const problems: string[] = [];
   if (!facts.liveBrokers.has(facts.controllerId)) {
     problems.push("there is no controller: topics and leaders cannot change");
   }
-  if (missingBrokers.length > 0) {
-    const isOne = missingBrokers.length === 1;
+  const offline = missingBrokers.filter((id) => !cutOff.has(id));
+  if (offline.length > 0) {
     problems.push(
-      `broker${isOne ? "" : "s"} ${missingBrokers.join(", ")} ` +
-        `${isOne ? "is" : "are"} offline`,
+      `${brokerList(offline)} ${offline.length === 1 ? "is" : "are"} offline`,
+    );
+  }
+  for (const id of missingBrokers.filter((id) => cutOff.has(id))) {
+    problems.push(
+      `broker ${id} is running, but has no session with the metadata quorum (${CHECK_NETWORK})`,
     );
   }
   const { unavailable, underMinIsr, underReplicated } = troubled;

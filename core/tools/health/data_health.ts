@@ -14,6 +14,7 @@ export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kq:type=Recovery",
   "kq:type=LogDirectory,*",
   "kq:type=Availability",
+  "kq:type=DemotedBroker,*",
   "kq:type=BadReplica,*",
 ];
 
@@ -40,26 +41,33 @@ export interface BadReplica {
   readonly partition: number;
 }
 
-/** Brokers other than kq report nothing. A broker that does not respond, or fails the request, is a problem. */
-export async function dataHealth(
+/** A broker's values for `DATA_HEALTH_MBEANS`. */
+export type BrokerReport =
+  & { readonly id: number }
+  & Awaited<ReturnType<typeof mbeansOf>>;
+
+/** Brokers other than kq report nothing. */
+export function brokerReports(
   admin: Admin,
   brokerIds: Iterable<number>,
-): Promise<DataHealth> {
-  const brokers = await Promise.all(
+): Promise<BrokerReport[]> {
+  return Promise.all(
     [...brokerIds].sort((a, b) => a - b).map(async (id) => ({
       id,
       ...await mbeansOf(admin, id, [...DATA_HEALTH_MBEANS, TIERED_OUTAGE]),
     })),
   );
-  return judgeDataHealth(brokers);
 }
 
-/** A broker's values for `DATA_HEALTH_MBEANS`. */
-type BrokerReport =
-  & { readonly id: number }
-  & Awaited<ReturnType<typeof mbeansOf>>;
-
-export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
+/**
+ * A broker that does not respond, or fails the request, is a problem.
+ *
+ * @param hidden The brokers that respond to other brokers, but not to this client.
+ */
+export function judgeDataHealth(
+  brokers: readonly BrokerReport[],
+  hidden: ReadonlySet<number> = new Set(),
+): DataHealth {
   const problems: string[] = [];
   const dataProblems: string[] = [];
   const clockProblems: string[] = [];
@@ -68,7 +76,11 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
     const what = isNetworkFailure(error)
       ? "does not respond"
       : "cannot be checked";
-    problems.push(`broker ${id} ${what}: ${error.message}`);
+    problems.push(
+      hidden.has(id)
+        ? `this client cannot reach broker ${id}, although the other brokers can: ${error.message} (check the network from this machine, and advertised.listeners)`
+        : `broker ${id} ${what}: ${error.message}`,
+    );
   }
   const cutOff = brokers.filter(({ mbeans }) =>
     called(mbeans, "SessionState").some(({ attributes }) =>
@@ -106,12 +118,7 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
       }
     }
     for (const { attributes } of called(mbeans, "Availability")) {
-      const { SilentBrokers: silent, StalledFollowers: stalled } = attributes;
-      if (silent) {
-        problems.push(
-          `broker ${id} cannot reach broker ${silent} (check the network and the firewall)`,
-        );
-      }
+      const { StalledFollowers: stalled } = attributes;
       if (stalled) {
         problems.push(
           `broker ${id} gets no fetch from its in-sync follower ${stalled}: writes with acks=all wait`,

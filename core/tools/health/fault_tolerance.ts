@@ -14,6 +14,12 @@ import {
 } from "../../replication/metadata/failure_domains.ts";
 import { majorityOf } from "../../replication/metadata/quorum_voters.ts";
 import type { Voter } from "./quorum_health.ts";
+import {
+  coverLinks,
+  type Link,
+  linkBetween,
+} from "../../replication/metadata/link_faults.ts";
+import type { BlockedVoter } from "./voter_views.ts";
 
 export interface Margin {
   readonly failureCount: number;
@@ -41,7 +47,15 @@ interface Group {
 }
 
 export function faultTolerance(
-  { brokers, voters, isQuorumDown = false, partitions, minInSync }: {
+  {
+    brokers,
+    voters,
+    isQuorumDown = false,
+    partitions,
+    minInSync,
+    faultyLinks = [],
+    blocked = [],
+  }: {
     readonly brokers: readonly Pick<
       ClusterNode,
       "id" | "host" | "port" | "rack" | "machine"
@@ -51,6 +65,9 @@ export function faultTolerance(
     readonly isQuorumDown?: boolean;
     readonly partitions: readonly DescribedPartition[];
     readonly minInSync: ReadonlyMap<string, number>;
+    /** Between brokers. */
+    readonly faultyLinks?: readonly Link[];
+    readonly blocked?: readonly BlockedVoter[];
   },
 ): FaultTolerance {
   const placed = brokers.map((each) => ({ ...each, endpoints: [each] }));
@@ -83,7 +100,7 @@ export function faultTolerance(
     { topic, partition, replicas, isr },
   ) => ({
     name: `${topic}:${partition}`,
-    members: isr.filter((id) => of.has(id)),
+    members: connected(isr.filter((id) => of.has(id)), faultyLinks),
     neededCount: Math.min(minInSync.get(topic) ?? 1, replicas.length),
   }));
   if (voters.length > 0 || isQuorumDown) {
@@ -92,9 +109,21 @@ export function faultTolerance(
     );
     groups.unshift({
       name: "the metadata quorum",
-      members,
+      members: connected(
+        members,
+        blocked.map(({ nodeId, voterId }) => linkBetween(nodeId, voterId)),
+      ),
       neededCount: majorityOf(voters.length),
     });
+    for (const [nodeId, each] of Map.groupBy(blocked, ({ nodeId }) => nodeId)) {
+      groups.push({
+        name: `the voters that node ${nodeId} reaches`,
+        members: members.filter((id) =>
+          each.every(({ voterId }) => voterId !== id)
+        ),
+        neededCount: 1,
+      });
+    }
   }
   const domainCount = new Set(of.values()).size;
   const innerCount = new Set(places.nodeOf.values()).size;
@@ -112,6 +141,17 @@ export function faultTolerance(
       isCrowded(replicas, (id) => places.nodeOf.get(id) ?? `${id}`, innerCount)
     ),
   };
+}
+
+/** The two ends of a faulty link cannot continue together, so only one of them counts. */
+function connected(
+  members: readonly number[],
+  faulty: readonly Link[],
+): number[] {
+  const ends = coverLinks(
+    faulty.filter((link) => link.every((id) => members.includes(id))),
+  );
+  return members.filter((id) => !ends.includes(id));
 }
 
 /** In the worst case, the domains with the most members fail first. */

@@ -20,6 +20,8 @@ import {
 } from "../../replication/metadata/quorum_voters.ts";
 import { ONE_BROKER } from "../brokers/broker_metrics.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
+import { CHECK_NETWORK } from "./link_health.ts";
+import type { CombinedViews } from "./voter_views.ts";
 
 const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
 /** Longer than an election takes. */
@@ -41,14 +43,10 @@ export interface QuorumHealth {
   readonly problems: readonly string[];
 }
 
-/**
- * @param absent Voters known to be offline: the leader's report shows a stop only after seconds.
- * @param brokerId A broker that is known to reach the quorum.
- */
+/** Also uses what the brokers see, because the leader's report shows a stop only after seconds. */
 export async function quorumHealth(
   admin: Admin,
-  absent: readonly number[] = [],
-  brokerId?: number,
+  { absent = [], running = new Set(), brokerId }: Partial<CombinedViews> = {},
 ): Promise<QuorumHealth> {
   let voters: Voter[];
   try {
@@ -65,18 +63,30 @@ export async function quorumHealth(
   const offline = voters.filter(({ isOnline }) => !isOnline).map(({ id }) =>
     id
   );
-  if (offline.length === 0) {
-    return { voters, isQuorumDown: false, problems: [] };
-  }
-  const subject = offline.length === 1
-    ? `voter ${offline[0]} is`
-    : `voters ${offline.join(", ")} are`;
-  const problem =
-    `${subject} offline: the metadata quorum has ${
-      voters.length - offline.length
-    } of its ${voters.length} voters, ` +
-    `and needs ${majorityOf(voters.length)} (${offlineVoterAdvice(offline)})`;
-  return { voters, isQuorumDown: false, problems: [problem] };
+  const line = (
+    ids: readonly number[],
+    state: string,
+    advice: string,
+  ): string[] =>
+    ids.length === 0 ? [] : [
+      `${
+        ids.length === 1 ? `voter ${ids[0]} is` : `voters ${ids.join(", ")} are`
+      } ${state}: ` +
+      `the metadata quorum has ${
+        voters.length - offline.length
+      } of its ${voters.length} voters, ` +
+      `and needs ${majorityOf(voters.length)} (${advice})`,
+    ];
+  const down = offline.filter((id) => !running.has(id));
+  const problems = [
+    ...line(down, "offline", offlineVoterAdvice(down)),
+    ...line(
+      offline.filter((id) => running.has(id)),
+      "running, but not following the quorum's leader",
+      `read the node's log, and ${CHECK_NETWORK}`,
+    ),
+  ];
+  return { voters, isQuorumDown: false, problems };
 }
 
 /** The quorum's state and its nodes, as its leader reports them. */

@@ -15,10 +15,15 @@ import {
   describeVotersResponse,
 } from "../../platform/wire/kafka/messages/describe_voters.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
+import {
+  blockedLine,
+  type CombinedViews,
+  combineViews,
+  type VoterView,
+} from "./voter_views.ts";
 
 /** A broker waits up to 2 s for a voter that does not respond. */
 const HEALTH_TIMEOUT_MS = 5000;
-const SECOND_TIMEOUT_MS = 3000;
 const DESCRIBE_VOTERS = exchange(describeVotersRequest, describeVotersResponse);
 
 export type VoterReport = Pick<DescribeVotersResponse, "voters" | "nodeUser">;
@@ -54,7 +59,9 @@ export async function describeVoters(
 }
 
 /** One line for each difference and each history that is set aside. */
-export function voterDifferences({ voters }: VoterReport): string[] {
+export function voterDifferences(
+  { voters }: Pick<VoterReport, "voters">,
+): string[] {
   return voters.flatMap(({ id, state, setAside }) => [
     ...state === "different"
       ? [`voter ${id} holds other metadata than the quorum's leader`]
@@ -65,66 +72,56 @@ export function voterDifferences({ voters }: VoterReport): string[] {
   ]);
 }
 
-export interface VoterFindings {
+export interface VoterFindings extends CombinedViews {
   /** As `voterDifferences`, by the last background comparison. */
   readonly differences: readonly string[];
-  /** The voters that are unreachable, or follow no leader. */
-  readonly absent: readonly number[];
-  /** Set if the first broker could not reach voters that this one reaches. */
-  readonly brokerId?: number;
 }
 
-/** What the voters report about themselves. Never rejects. */
+/** What the voters report about themselves, through every broker. Never rejects. */
 export async function voterFindings(admin: Admin): Promise<VoterFindings> {
-  const options = { compare: false, timeoutMs: HEALTH_TIMEOUT_MS };
-  try {
-    const [report] = await ifAvailable(
-      describeVoters(admin, options).then((found) => [found]),
-    );
-    if (!report) return { differences: [], absent: [] };
-    const first = findingsOf(report);
-    const hasLeader = report.voters.some(({ state }) => state === "leader");
-    if (hasLeader && first.absent.length === 0) return first;
-    return await bestFindings(admin, report);
-  } catch (error) {
+  const failures: string[] = [];
+  const noteFailure = (error: unknown): [] => {
     // The caller reports brokers that do not respond.
-    const differences = isNetworkFailure(error)
-      ? []
-      : [`the voters cannot be compared: ${asError(error).message}`];
-    return { differences, absent: [] };
-  }
-}
-
-function findingsOf(report: VoterReport): VoterFindings {
+    if (!isNetworkFailure(error)) {
+      failures.push(`the voters cannot be compared: ${asError(error).message}`);
+    }
+    return [];
+  };
+  const viewsOf = async (ids: readonly number[]): Promise<VoterView[]> =>
+    (await Promise.all(
+      ids.map((id) => ifAvailable(viewOf(admin, id)).catch(noteFailure)),
+    )).flat();
+  const { cluster } = admin;
+  await cluster.ensureNodes(cluster.deadline(HEALTH_TIMEOUT_MS)).catch(
+    noteFailure,
+  );
+  const first = await viewsOf(
+    [...cluster.metadata.nodes.keys()].sort((a, b) => a - b),
+  );
+  const suspected = combineViews(first).blocked.map(blockedLine);
+  // A voter that is starting, stopping or busy may respond to only some of the brokers.
+  const views = suspected.length === 0
+    ? first
+    : await viewsOf(first.map(({ brokerId }) => brokerId));
+  const combined = combineViews(views);
   return {
-    differences: voterDifferences(report),
-    absent: report.voters.filter(({ state }) =>
-      state === "unreachable" || state === "joining"
-    ).map(({ id }) => id),
+    ...combined,
+    blocked: combined.blocked.filter((each) =>
+      suspected.includes(blockedLine(each))
+    ),
+    differences: [
+      ...new Set([...views.flatMap(voterDifferences), ...failures]),
+    ],
   };
 }
 
-/** A broker that is cut off sees working voters as absent, so the broker that reaches the most voters counts. */
-async function bestFindings(
-  admin: Admin,
-  first: VoterReport,
-): Promise<VoterFindings> {
-  const presentCount = (report: VoterReport): number =>
-    report.voters.length - findingsOf(report).absent.length;
-  const { nodes } = await admin.describeCluster();
-  let best: { report: VoterReport; brokerId?: number } = { report: first };
-  await Promise.all(nodes.map(async ({ id: brokerId }) => {
-    // The caller reports brokers that do not respond.
-    const report = await describeVoters(admin, {
-      compare: false,
-      timeoutMs: SECOND_TIMEOUT_MS,
-      brokerId,
-    }).catch(() => null);
-    if (report !== null && presentCount(report) > presentCount(best.report)) {
-      best = { report, brokerId };
-    }
-  }));
-  return { ...findingsOf(best.report), brokerId: best.brokerId };
+async function viewOf(admin: Admin, brokerId: number): Promise<VoterView[]> {
+  const report = await describeVoters(admin, {
+    compare: false,
+    timeoutMs: HEALTH_TIMEOUT_MS,
+    brokerId,
+  });
+  return report === null ? [] : [{ brokerId, voters: report.voters }];
 }
 
 /** The SCRAM user that nodes need to reach the controllers; `null` if none is known, or on a single node. */

@@ -2,47 +2,17 @@
 
 import type { Admin } from "../../client/admin.ts";
 import type { BrokerLogDirs } from "../../client/admin/types.ts";
-import {
-  errorOfCode,
-  isNetworkFailure,
-  isUnsupported,
-} from "../../client/client_error.ts";
-import { exchange } from "../../platform/rpc/exchange.ts";
-import {
-  describeClusterRequest,
-  describeClusterResponse,
-} from "../../platform/wire/kafka/messages/describe_cluster.ts";
+import { isNetworkFailure } from "../../client/client_error.ts";
+import { readFencedBrokers } from "../brokers/fenced_brokers.ts";
 import type { BrokerStatus } from "../../replication/metadata/broker_eligibility.ts";
 import { closedBrokers } from "./cordoned_brokers.ts";
 import { type Marks, readMarks } from "../brokers/broker_marks.ts";
 
-const DESCRIBE_CLUSTER = exchange(
-  describeClusterRequest,
-  describeClusterResponse,
-);
-
 /** The brokers that are registered but offline; `null` before Apache Kafka 4.0, which cannot list them. */
 export async function readFencedIds(
-  { cluster }: Admin,
+  admin: Admin,
 ): Promise<number[] | null> {
-  try {
-    const { errorCode, errorMessage, brokers } = await cluster.callAny(
-      DESCRIBE_CLUSTER,
-      {
-        includeClusterAuthorizedOperations: false,
-        includeFencedBrokers: true,
-      },
-      { deadlineMs: cluster.deadline() },
-    );
-    const error = errorOfCode(errorCode, errorMessage);
-    if (error !== null) throw error;
-    return brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) =>
-      brokerId
-    );
-  } catch (error) {
-    if (isUnsupported(error)) return null;
-    throw error;
-  }
+  return (await readFencedBrokers(admin))?.map(({ id }) => id) ?? null;
 }
 
 /**

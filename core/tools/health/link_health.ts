@@ -1,0 +1,80 @@
+// What kq brokers report about the links between them, and what the controller has done about it. Pure.
+
+import type { MbeanValues } from "../../client/admin/mbeans.ts";
+import { parseIdList } from "../../replication/metadata/broker_marks.ts";
+import {
+  type Link,
+  linkBetween,
+} from "../../replication/metadata/link_faults.ts";
+import { brokerList } from "../../replication/metadata/replica_logs.ts";
+import { called } from "../brokers/broker_metrics.ts";
+
+export const CHECK_NETWORK = "check the network and the firewall";
+
+/** A broker that the controller keeps from leading. */
+export interface DemotedBroker {
+  readonly id: number;
+  /** The other ends of its faulty links. */
+  readonly peers: readonly number[];
+}
+
+export interface LinkHealth {
+  /** The links that are cut, or lose packets. */
+  readonly faulty: readonly Link[];
+  /** One line each. */
+  readonly problems: readonly string[];
+  /** A demotion outlasts the fault by a minute, so it is not a problem itself. */
+  readonly demoted: readonly DemotedBroker[];
+}
+
+/** The ids in an attribute of the MBean `kq:type=Availability`. */
+export function availabilityIds(
+  mbeans: readonly MbeanValues[],
+  attribute: string,
+): number[] {
+  return called(mbeans, "Availability").flatMap((
+    { attributes },
+  ) => [...parseIdList(String(attributes[attribute] ?? ""))]);
+}
+
+export function linkHealth(
+  brokers: readonly {
+    readonly id: number;
+    readonly mbeans: readonly MbeanValues[];
+  }[],
+): LinkHealth {
+  const faulty: Link[] = [];
+  const problems = new Set<string>();
+  const demoted = new Map<number, DemotedBroker>();
+  for (const { id, mbeans } of brokers) {
+    const silent = availabilityIds(mbeans, "SilentBrokers");
+    if (silent.length > 0) {
+      problems.add(
+        `broker ${id} cannot reach broker ${
+          silent.join(", ")
+        } (${CHECK_NETWORK})`,
+      );
+    }
+    const lossy = availabilityIds(mbeans, "LossyBrokers").map((peer) =>
+      linkBetween(id, peer)
+    );
+    for (const [a, b] of lossy) {
+      problems.add(
+        `the link between brokers ${a} and ${b} has lost packets within the last minute (check the network)`,
+      );
+    }
+    faulty.push(...silent.map((peer) => linkBetween(id, peer)), ...lossy);
+    for (const { keys, attributes } of called(mbeans, "DemotedBroker")) {
+      const peers = [...parseIdList(String(attributes.Peers))];
+      demoted.set(Number(keys.broker), { id: Number(keys.broker), peers });
+    }
+  }
+  return { faulty, problems: [...problems], demoted: [...demoted.values()] };
+}
+
+export function demotionLine({ id, peers }: DemotedBroker): string {
+  const links = peers.length === 1
+    ? `link to ${brokerList(peers)} has`
+    : `links to ${brokerList(peers)} have`;
+  return `the controller has demoted broker ${id}: other brokers lead until its ${links} worked for a minute`;
+}
