@@ -13,6 +13,7 @@ interface ClusterBrokerOptions {
   readonly isFlushing: boolean;
   /** The partitions whose ISR contains the broker. */
   readonly inSync: (id: number) => Iterable<string>;
+  readonly onStarted: (running: TestBroker) => void;
   readonly logger: (line: string) => void;
 }
 
@@ -78,6 +79,7 @@ export class ClusterBroker {
         this.#logger("serves");
         this.#isStarting = false;
         this.#running = running;
+        this.#options.onStarted(running);
         running.running.failed.then((error) => {
           if (isAlive()) this.#fail(error);
         });
@@ -103,7 +105,7 @@ export class ClusterBroker {
   }
 
   /** Stops it as an operator does. */
-  stop(): void {
+  stop(onStopped?: () => void): void {
     const { running, sim } = this;
     const isAlive = sim.lifeTeller;
     if (running === null) return;
@@ -113,6 +115,7 @@ export class ClusterBroker {
       this.#logger(`has stopped${isClean ? "" : ", not cleanly"}`);
       this.#running = null;
       this.#isOver = true;
+      onStopped?.();
     }, (error) => {
       if (!isAlive()) return;
       this.#logger(`could not stop: ${String(error)}`);

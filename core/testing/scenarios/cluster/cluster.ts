@@ -29,6 +29,7 @@ import {
   clusterFaultKinds,
   ClusterFaults,
 } from "./faults.ts";
+import { checkIsrExpansions } from "./isr_expansions.ts";
 import { ClusterJudge } from "./checker.ts";
 import { AUTHORIZER_CONFIG, Tenancy } from "./tenancy.ts";
 import { tenantGrants } from "../../fixtures/tenant_world.ts";
@@ -141,6 +142,10 @@ class ClusterStory {
           inSync: (id) =>
             [...this.#states.states].filter(([, { isr }]) => isr.includes(id))
               .map(([key]) => key),
+          onStarted: ({ broker }) =>
+            checkIsrExpansions(broker, (id) =>
+              this.#brokers[id - 1].running?.broker, (error) =>
+              this.#failure ??= { error }),
           logger: (line) => {
             run.logger(line);
             this.#tenancy?.onLine(line);

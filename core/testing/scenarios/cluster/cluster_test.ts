@@ -50,7 +50,7 @@ function finds(
 }
 
 const LOST =
-  /leads .* is committed|shows .* is committed|is in sync and ends at/;
+  /leads .* is committed|shows .* is committed|is in sync and ends at|joins the ISR .* below/;
 
 finds(
   "the high watermark does not wait for the ISR",

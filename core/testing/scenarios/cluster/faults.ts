@@ -4,6 +4,7 @@
 import type { SimNet } from "../../sim/net.ts";
 import type { SimRandom } from "../../sim/random.ts";
 import type { ClusterBroker } from "./broker.ts";
+import { delayIsrProposals } from "./isr_expansions.ts";
 
 export const clusterFaultKinds = [
   "kill",
@@ -21,6 +22,7 @@ export const clusterFaultKinds = [
   "disk full",
   "disk hang",
   "all down",
+  "quick restart",
 ] as const;
 export type ClusterFaultKind = typeof clusterFaultKinds[number];
 
@@ -68,6 +70,13 @@ export class ClusterFaults {
         return;
       case "stop":
         return target.stop();
+      case "quick restart":
+        for (const { running } of up) {
+          if (running !== null) delayIsrProposals(running.broker, random, 3000);
+        }
+        if (random.chance(0.5)) return target.stop(() => target.start());
+        target.crash("kill");
+        return target.start();
       case "all down":
         for (const each of up) {
           each.crash(isFlushing ? random.pick(["power", "kill"]) : "kill");

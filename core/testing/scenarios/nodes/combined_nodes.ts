@@ -13,6 +13,7 @@ import {
 import { segmentValues } from "../../segment_values.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";
 import type { SimRandom } from "../../sim/random.ts";
+import { checkIsrExpansions } from "../cluster/isr_expansions.ts";
 import { LastCopyChecker } from "../cluster/last_copy.ts";
 import { check, type ScenarioRun } from "../scenario.ts";
 import { NodeProbe, TOPIC } from "./node_probe.ts";
@@ -96,6 +97,11 @@ export class CombinedNodes {
     const isAlive = this.world.machine(id).lifeTeller;
     this.world.start([id]).then(async () => {
       const { node, running } = this.world.nodes.get(id)!;
+      checkIsrExpansions(
+        running!.broker,
+        (id) => this.world.nodes.get(id)?.running?.broker,
+        (failure) => this.#failure ??= failure,
+      );
       throw await Promise.race([node.failed, running!.failed]);
     }).catch((error) => {
       if (isAlive() && !this.onFailure(id, error)) this.#failure ??= error;

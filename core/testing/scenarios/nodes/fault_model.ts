@@ -12,6 +12,7 @@
 import { DAY_MS, HOUR_MS } from "../../../platform/base/units.ts";
 import { CONTROLLER_PORT } from "../../fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../lazy_modules.ts";
+import { delayIsrProposals } from "../cluster/isr_expansions.ts";
 import { check, type Scenario, type ScenarioRun } from "../scenario.ts";
 import { CombinedNodes } from "./combined_nodes.ts";
 import { cut, CUTS, RESUME_MS } from "./half_broken.ts";
@@ -56,6 +57,11 @@ const FAULTS = {
       await stage.nodes.wait(SAVED_MS);
       await whileDown(stage, () => losePartitionFiles(stage.nodes, stage.id));
     },
+  },
+  "quick restart with lost files": {
+    weight: 3,
+    destroys: "reported",
+    run: restartQuickly,
   },
   "lost directory files": {
     weight: 2,
@@ -158,7 +164,7 @@ export async function runFaultModel(
         stage,
         mayTruncate ? { ...FAULTS[name], destroys: "reported" } : FAULTS[name],
       );
-      if (name.endsWith("partition files")) idsWithGaps.add(stage.id);
+      if (/(partition|lost) files$/.test(name)) idsWithGaps.add(stage.id);
     }
     for (const id of world.ids) world.machine(id).crash("kill");
   });
@@ -225,6 +231,36 @@ async function whileDown(
   if (random.chance(0.5)) await writeInTime(stage);
   world.machine(id).restart();
   await change();
+  nodes.start(id);
+}
+
+/**
+ * Restarts the node repeatedly while ISR proposals are delayed. Nothing is written meanwhile, so its
+ * old offsets still reach the high watermarks, and it catches up slowly.
+ */
+async function restartQuickly({ nodes, id }: Stage): Promise<void> {
+  const { world, random } = nodes;
+  const { settingsOf } = world;
+  await nodes.wait(SAVED_MS);
+  const others = world.ids.filter((other) => other !== id);
+  for (const other of others) {
+    delayIsrProposals(world.broker(other), random, 5000);
+  }
+  await world.stop(id);
+  nodes.start(id);
+  while (!world.nodes.has(id)) await nodes.wait(10);
+  await nodes.wait(random.below(50));
+  await world.stop(id);
+  losePartitionFiles(nodes, id);
+  // Each fetch then waits for `replica.fetch.wait.max.ms`.
+  world.settingsOf = (id) => ({
+    ...settingsOf(id),
+    "replica.fetch.min.bytes": 1_000_000,
+  });
+  nodes.start(id);
+  world.settingsOf = settingsOf;
+  await nodes.settle();
+  await world.stop(id);
   nodes.start(id);
 }
 

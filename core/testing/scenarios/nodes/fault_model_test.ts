@@ -1,3 +1,5 @@
+import { LeaderState } from "../../../replication/replicas/leader/leader_state.ts";
+import { expectCaught, replace } from "../safeguards.ts";
 import { runScenario } from "../scenario.ts";
 import {
   faultModelScenario,
@@ -14,6 +16,7 @@ const RUNS: readonly (readonly FaultName[])[] = [
     "old copy restored over the files",
     "lost manifest and partition files",
   ],
+  ["quick restart with lost files"],
 ];
 
 for (const [index, faults] of RUNS.entries()) {
@@ -25,3 +28,24 @@ for (const [index, faults] of RUNS.entries()) {
     if (failure !== null) throw new Error(trace.join("\n"), { cause: failure });
   });
 }
+
+Deno.test("the fault model fails if an ISR proposal takes its broker epochs when it is sent", () =>
+  expectCaught(
+    {
+      ...faultModelScenario,
+      run: (run) => runFaultModel(run, ["quick restart with lost files"]),
+    },
+    /joins the ISR .* below the high watermark/,
+    () =>
+      replace(
+        LeaderState,
+        "proposedMembers",
+        () =>
+          function (this: LeaderState) {
+            return this.proposed!.map((brokerId) => ({
+              brokerId,
+              brokerEpoch: this.followers.get(brokerId)?.brokerEpoch ?? -1,
+            }));
+          },
+      ),
+  ));
