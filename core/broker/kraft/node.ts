@@ -5,7 +5,7 @@
 //   const znodes = await node.connect(trace);    the broker's session
 //   await node.close();                          after the broker has stopped
 
-import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import { isSingleNode } from "../../platform/config/broker/kraft_settings.ts";
 import { BrokerLogger, logLevels } from "../../platform/config/log_levels.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
@@ -13,13 +13,6 @@ import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Program } from "../../platform/monitor/process_mbeans.ts";
 import { ServerLog } from "../../platform/monitor/server_log.ts";
 import type { LinkSecurity } from "../../platform/rpc/client.ts";
-import { exchange } from "../../platform/rpc/exchange.ts";
-import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
-import {
-  addRaftVoterRequest,
-  addRaftVoterResponse,
-} from "../../platform/wire/kafka/messages/add_raft_voter.ts";
-import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
 import { KraftController } from "./kraft_controller.ts";
 import { controllerSecurity } from "./controller_security.ts";
 import { readFormattedStorage, rejectKafkaMetadata } from "./format.ts";
@@ -32,10 +25,8 @@ import { WaitLog } from "./wait_log.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { hasBrokerData, storedClusterId } from "./storage.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
-import { isRemovedNode } from "./removed_node.ts";
+import { joinVoters } from "./voter_join.ts";
 
-const ADD_RAFT_VOTER = exchange(addRaftVoterRequest, addRaftVoterResponse);
-const JOIN_TIMEOUT_MS = 10_000;
 const POLL_MS = 100;
 const TOOL_TIMEOUT_MS = 30_000;
 /** The node id of a tool: no controller has it. */
@@ -191,53 +182,12 @@ export class KraftNode {
     const { controller } = this;
     if (controller === null) return;
     await controller.start(program);
-    const { config, settings: { nodeId, staticVoters }, logger } =
-      this.#context;
+    const { nodeId, staticVoters } = this.#context.settings;
     if (staticVoters !== null) return;
     if (controller.voters!.some(({ id }) => id === nodeId)) {
       updateVoterAddress(controller, this.quorum).catch(controller.fail);
       return;
     }
-    const problem = !config["controller.quorum.auto.join.enable"]
-      ? "add it with kafka-metadata-quorum add-controller"
-      : await this.#isRemoved(controller)
-      ? `this node was removed from the cluster. To rejoin, run kq broker add ${nodeId}, and restart the node`
-      : await this.#joinVoters(controller);
-    if (problem === null) logger(`Controller ${nodeId} is now a voter`, INFO);
-    else logger(`Controller ${nodeId} is not a voter: ${problem}`, WARN);
-  }
-
-  /** A node with an empty disk is a new one, even if it has the id of a removed node. */
-  async #isRemoved({ znodes }: KraftController): Promise<boolean> {
-    const { host, config, settings } = this.#context;
-    return hasBrokerData(host.disk, config) &&
-      await isRemovedNode(znodes, settings.nodeId);
-  }
-
-  /** @returns Why that failed; `null` if it did not. */
-  async #joinVoters(controller: KraftController): Promise<string | null> {
-    const { id, host, port } = await controller.listeners.self();
-    const name = this.#context.settings.listenerName;
-    try {
-      const { errorCode, errorMessage } = await this.quorum.forward(
-        ADD_RAFT_VOTER,
-        0,
-        {
-          clusterId: this.quorum.clusterId,
-          timeoutMs: JOIN_TIMEOUT_MS,
-          voterId: id,
-          voterDirectoryId: ZERO_UUID,
-          listeners: [{ name, host, port }],
-        },
-      );
-      const isVoter = errorCode === ErrorCode.NONE ||
-        errorCode === ErrorCode.DUPLICATE_VOTER;
-      return isVoter
-        ? null
-        : KafkaError.ofCode(errorCode, errorMessage).message;
-    } catch (error) {
-      if (error instanceof KafkaError) return error.message;
-      throw error;
-    }
+    await joinVoters(controller, this.quorum);
   }
 }
