@@ -17,7 +17,12 @@ import { BrokerLimits } from "../config/limits.ts";
 import { respondBare } from "../dispatch/dispatch.ts";
 import { controllerRequestReader } from "../dispatch/request_limits.ts";
 import { rejectionOf } from "../common/error_response.ts";
-import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
+import { WARN } from "../../platform/base/logger.ts";
+import { listenerPrefix } from "../../platform/config/broker/listener_prefix.ts";
+import {
+  isSingleNode,
+  type Voter,
+} from "../../platform/config/broker/kraft_settings.ts";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { RpcServer } from "../../platform/rpc/server.ts";
@@ -115,6 +120,26 @@ export class ControllerListeners {
       settings.listeners,
       noName,
       this.#tls,
+    );
+    this.#warnOfReauthentication();
+  }
+
+  /** The quorum's channels cannot reauthenticate, so they close when their SASL session ends. */
+  #warnOfReauthentication(): void {
+    const { config, settings: { listenerName, staticVoters }, logger } =
+      this.#controller.context;
+    if (isSingleNode(config) && staticVoters !== null) return;
+    const rules = this.#sasl.rulesAt(listenerName);
+    const mechanism = config["sasl.mechanism.controller.protocol"];
+    if (!rules?.mechanisms.includes(mechanism)) return;
+    const sessionMaxMs = rules.sessionMaxMs(mechanism);
+    if (sessionMaxMs <= 0) return;
+    logger(
+      `connections.max.reauth.ms closes the quorum's connections on listener ${listenerName} every ${sessionMaxMs} ms, ` +
+        `which causes elections if there are several voters. To exempt them, set ${
+          listenerPrefix(listenerName, mechanism)
+        }connections.max.reauth.ms=0`,
+      WARN,
     );
   }
 

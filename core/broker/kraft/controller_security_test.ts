@@ -90,6 +90,26 @@ Deno.test("a channel ends with its SASL session, and the cluster keeps running",
     equal(world.broker(3).cluster.brokerEpoch, brokerEpoch);
   }));
 
+Deno.test("the start warns of reauthentication between voters, and its advice ends the elections", () =>
+  withKraftWorld(NODES, async (world) => {
+    const settings = { ...plain("node"), "connections.max.reauth.ms": 2000 };
+    world.settingsOf = () => settings;
+    await world.start();
+    const [, key] = /causes elections.* set (\S+)=0/.exec(
+      world.warnings.join("\n"),
+    )!;
+    for (const id of world.ids.reverse()) await world.stop(id);
+    world.lines.length = 0;
+    world.settingsOf = () => ({ ...settings, [key]: 0 });
+    await world.start();
+    await sleep(world.host.clock, 7000);
+    equal(
+      world.lines.filter((line) => line.includes("Leading in epoch")).length,
+      1,
+    );
+    equal(world.lines.some((line) => line.includes("reauth")), false);
+  }));
+
 Deno.test("the users of --add-scram authenticate the nodes, and are applied once", () =>
   withKraftWorld(NODES, async (world) => {
     const mechanism = scramMechanism("SCRAM-SHA-256")!;
