@@ -6,7 +6,6 @@
 // because JoinGroup waits for the other members.
 
 import { backoffMs } from "../platform/base/backoff.ts";
-import { MINUTE_MS } from "../platform/base/units.ts";
 import {
   type Address,
   type ClientHost,
@@ -33,8 +32,8 @@ const UNREACHABLE: readonly HostErrorKind[] = [
   "other",
 ];
 
-/** Azure's load balancers silently drop a connection after four idle minutes. */
-const KEEP_ALIVE_MS = 3 * MINUTE_MS;
+/** Firewalls and load balancers silently drop idle connections. */
+const KEEP_ALIVE_MS = 10_000;
 
 interface Slot {
   readonly address: Address;

@@ -27,6 +27,7 @@ import type { Rules } from "./tree/rules.ts";
 import type { Membership } from "./membership.ts";
 import { connectionsMax, openFilesLimit } from "../log/segment/open_files.ts";
 import { bindAddress, ClientPort } from "./client_port.ts";
+import { withKeepAlive } from "./keep_alive.ts";
 import { CoordinatorTls } from "./coordinator_tls.ts";
 import { ConfigFiles } from "./quorum/config_files.ts";
 import { Epochs } from "./quorum/epochs.ts";
@@ -296,12 +297,13 @@ class Starting {
     );
     // Only a server in an ensemble pays for loading the quorum code.
     const { Peer } = await import("./quorum/peer.ts");
+    const secured = await this.#tls.betweenServers(() =>
+      [...peer.configs.active.members.values()].map(({ quorum }) => quorum.host)
+    );
     const peer: Peer = new Peer({
-      host: await this.#tls.betweenServers(() =>
-        [...peer.configs.active.members.values()].map(({ quorum }) =>
-          quorum.host
-        )
-      ),
+      host: config.tcpKeepAlive
+        ? { ...secured, net: withKeepAlive(secured.net) }
+        : secured,
       logins: this.#options.quorumLogins,
       selfId,
       config: () => active,

@@ -75,6 +75,7 @@ export class ControllerConnection implements LoginChannel {
     const { host, security, timeoutMs } = options;
     const { tls, login } = await security();
     const io = await host.net.connect(address, { timeoutMs, tls });
+    io.keepAlive?.();
     const connection = new ControllerConnection(
       formatAddress(address),
       io,

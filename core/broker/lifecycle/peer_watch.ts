@@ -97,6 +97,7 @@ export class PeerWatch {
         wasReported = false;
         wasReached = true;
         rejections = 0;
+        outcome.keepAlive?.();
         const close = () => outcome.close();
         life.addEventListener("abort", close);
         await untilClosed(outcome);

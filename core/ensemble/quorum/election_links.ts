@@ -9,6 +9,9 @@
 //
 // Only the latest message matters: an unsent message is replaced by the next one.
 //
+// The protocol has no heartbeat, so a firewall may forget a connection between two elections.
+// During an election, a connection that stays silent is therefore replaced.
+//
 // Source: observed between ZooKeeper 3.8 servers; testdata/quorum/.
 
 import type {
@@ -46,6 +49,8 @@ const HELLO_VERSION = -65536n;
 const HELLO_VERSION_MANY = -65535n;
 const HELLO_BYTES_MAX = 2048;
 const CONNECT_TIMEOUT_MS = 5000;
+/** A needless reconnect loses nothing: both sides send their last message again. */
+const SILENCE_MAX_MS = 1000;
 /** Limits the servers that are in no configuration, but may be about to join. */
 const STRANGERS_MAX = 64;
 
@@ -92,9 +97,12 @@ export class ElectionLinks {
     else link.send(message);
   }
 
-  /** Retries the servers to which there is no connection. */
+  /** Retries the servers to which there is no connection, and the voters that have been silent since an earlier call. */
   connectAll(): void {
+    const { host, configs } = this.#options;
+    const nowMs = host.clock.monotonicMs();
     for (const id of this.#last.keys()) {
+      if (configs.isVoter(id)) this.#links.get(id)?.closeIfSilent(nowMs);
       if (!this.#links.has(id)) void this.#connect(id);
     }
   }
@@ -282,6 +290,8 @@ class Link {
   #waiting: Uint8Array | null = null;
   #isWriting = false;
   #isOpen = true;
+  /** The first call of `closeIfSilent` after the last message; `null` before that call. */
+  #silentSinceMs: number | null = null;
 
   constructor(io: Connection, owner: LinkOwner) {
     this.#io = io;
@@ -294,6 +304,11 @@ class Link {
     if (!this.#isOpen) return;
     this.#waiting = message;
     if (!this.#isWriting) void this.#writeAll();
+  }
+
+  closeIfSilent(nowMs: number): void {
+    this.#silentSinceMs ??= nowMs;
+    if (nowMs - this.#silentSinceMs >= SILENCE_MAX_MS) this.close();
   }
 
   close(reason: string | null = null): void {
@@ -328,6 +343,7 @@ class Link {
           reason = `a message of ${size} bytes`;
           break;
         }
+        this.#silentSinceMs = null;
         this.#owner.received(await readExactly(this.#io, size));
       }
     } catch (error) {

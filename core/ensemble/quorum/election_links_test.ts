@@ -48,3 +48,33 @@ Deno.test("a server is reconnected when it returns after a power failure", async
   again.close();
   second.close();
 });
+
+for (const [from, to] of [[1, 2], [2, 1]]) {
+  Deno.test(`server ${from} replaces a connection to server ${to} that a firewall has forgotten`, async () => {
+    const loop = new SimLoop();
+    const net = new SimNet(loop, new SimRandom(1));
+    net.forgetIdleConnections(5000);
+    let receivedCount = 0;
+    const [sender, receiver] = [from, to].map((id) =>
+      new ElectionLinks({
+        host: simHost(id, { name: `s${id}`, loop, net }).host,
+        selfId: id,
+        configs: new Configurations({ selfId: id, active: config }),
+        received: () => receivedCount++,
+        logger: () => {},
+      })
+    );
+    await sender.listen({ host: `s${from}`, port: 3888 });
+    await receiver.listen({ host: `s${to}`, port: 3888 });
+    sender.send(to, MESSAGE);
+    await loop.run(10_000);
+    sender.send(to, MESSAGE);
+    for (const expectedCount of [1, 2]) {
+      sender.connectAll();
+      await loop.run(1200);
+      strictEqual(receivedCount, expectedCount);
+    }
+    sender.close();
+    receiver.close();
+  });
+}

@@ -36,7 +36,7 @@ interface ElectorOptions {
   /** Whether it must neither vote nor endorse, so that the others elect one of their own. */
   readonly abstains: () => boolean;
   readonly send: (id: number, notification: Notification) => void;
-  /** Retries the servers to which there is no connection. */
+  /** Retries the servers to which there is no working connection. */
   readonly connectAll: () => void;
 }
 

@@ -305,6 +305,8 @@ export interface Connection {
    * possible.
    */
   abort?(): void;
+  /** Turns TCP keepalive on. The interval is a few seconds if the runtime can set it, and otherwise the system's. */
+  keepAlive?(): void;
   /**
    * Ends both directions; reads and writes in progress end with `HostError` `closed` or
    * `null`.

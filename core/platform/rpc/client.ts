@@ -62,8 +62,10 @@ export interface ConnectionOptions {
   readonly inFlightMax?: number;
   /** The idle time after which the connection closes itself; negative for never. */
   readonly idleMs?: number;
-  /** The silence after which it sends ApiVersions, so that load balancers keep it; negative for never. */
+  /** The silence after which it sends ApiVersions, so that firewalls and load balancers keep it; negative for never. */
   readonly keepAliveMs?: number;
+  /** How long the response to that may take; `requestTimeoutMs` if omitted. */
+  readonly keepAliveTimeoutMs?: number;
   readonly responseMaxBytes?: number;
   /** The memory for large responses, for a caller that gives them back. */
   readonly memory?: FrameMemory | null;
@@ -80,6 +82,12 @@ export type LinkSecurity = () => Promise<
 
 /** Neither TLS nor authentication. */
 export const UNSECURED: LinkSecurity = () => Promise.resolve({});
+
+/** For each connection between brokers: a failover must not find that a firewall has forgotten it. */
+export const INTER_BROKER_KEEP_ALIVE: Pick<
+  ConnectionOptions,
+  "keepAliveMs" | "keepAliveTimeoutMs"
+> = { keepAliveMs: 5000, keepAliveTimeoutMs: 10_000 };
 
 export interface SendOptions {
   readonly timeoutMs?: number;
@@ -169,7 +177,10 @@ export class KafkaConnection {
       keepAliveMs: options.keepAliveMs,
       isBusy: () => this.inFlightCount > 0,
       // A failure closes the connection, and the next request opens another.
-      keepAlive: () => this.send(API_VERSIONS, SOFTWARE).catch(() => {}),
+      keepAlive: () =>
+        this.send(API_VERSIONS, SOFTWARE, {
+          timeoutMs: options.keepAliveTimeoutMs,
+        }).catch(() => {}),
       close: () => this.close(),
     });
   }
@@ -192,6 +203,7 @@ export class KafkaConnection {
       inFlightMax: 100,
       idleMs: -1,
       keepAliveMs: -1,
+      keepAliveTimeoutMs: options.requestTimeoutMs ?? 30_000,
       responseMaxBytes: 2 ** 31 - 1,
       login: null,
       memory: null,
@@ -205,6 +217,8 @@ export class KafkaConnection {
       receiveBufferBytes: full.receiveBufferBytes,
       tls: full.tls,
     });
+    // No keepalive request can pass a request that waits for minutes, such as JoinGroup.
+    socket.keepAlive?.();
     const name = formatAddress(address);
     const connection = new KafkaConnection(host, socket, name, full);
     connection.#readAll();

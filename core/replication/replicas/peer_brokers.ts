@@ -14,6 +14,7 @@ import {
 } from "../metadata/cluster_image.ts";
 import type { Host } from "../../platform/host/host.ts";
 import {
+  INTER_BROKER_KEEP_ALIVE,
   KafkaConnection,
   type LinkSecurity,
 } from "../../platform/rpc/client.ts";
@@ -145,6 +146,7 @@ export class PeerBrokers {
         negotiateTimeoutMs: CONNECT_TIMEOUT_MS,
         receiveBufferBytes: this.#options.receiveBufferBytes ?? null,
         memory: this.memory,
+        ...INTER_BROKER_KEEP_ALIVE,
         ...secured,
       })
     );

@@ -6,7 +6,10 @@ import { MIB } from "../../../platform/base/units.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
 import { endpointBetweenBrokers } from "../../../replication/replicas/peer_brokers.ts";
-import { KafkaConnection } from "../../../platform/rpc/client.ts";
+import {
+  INTER_BROKER_KEEP_ALIVE,
+  KafkaConnection,
+} from "../../../platform/rpc/client.ts";
 import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
 import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -211,6 +214,7 @@ export class SchemasTopic {
       )
       : await KafkaConnection.open(host, endpoint, {
         ...options,
+        ...INTER_BROKER_KEEP_ALIVE,
         ...await this.served.links(),
       });
     this.#leader = { id, connection };

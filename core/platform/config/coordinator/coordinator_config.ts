@@ -346,6 +346,12 @@ export const coordinatorRowsUsed = {
     importance: "high",
     doc: "Ticks without contact after which a server is dropped.",
   },
+  "tcpKeepAlive": {
+    type: "boolean",
+    default: false,
+    importance: "low",
+    doc: "Whether the connections between servers use TCP keepalive.",
+  },
   "tickTime": {
     type: "int",
     default: 2000,

@@ -256,8 +256,9 @@ Deno.test("a malformed system property is corrected with a warning, as in Java",
     config.enforceQuota,
     config["nio.sessionlessCnxnTimeout"],
     config.requestThrottleLimit,
-  ], [false, 10_000, 0]);
-  equal(doubts.length, 3);
+    config.tcpKeepAlive,
+  ], [false, 10_000, 0, false]);
+  equal(doubts.length, 4);
 });
 
 Deno.test("--strict only reports an unused or malformed JVM flag that has no prefix", () => {

@@ -121,7 +121,6 @@ export const coordinatorRowsUnused = {
   "serverCnxnFactory": unused("class", null, "low"),
   "snapshotSizeFactor": unused("double", 0.33, "low"),
   "sslQuorumReloadCertFiles": unused("boolean", false, "low"),
-  "tcpKeepAlive": unused("boolean", false, "low"),
   "throttledOpWaitTime": unused("int", 0, "low"),
   "throttled_op_wait_time": unused("int", 0, "low"),
   "txnLogSizeLimitInKb": unused("long", -1, "low"),

@@ -51,6 +51,7 @@ const CORRECTIONS: { readonly [key: string]: Correct } = {
   "requestThrottleLimit": intOr("0", 0),
   "snapCount": atLeast(2),
   "syncLimit": notSet("5"),
+  "tcpKeepAlive": javaBoolean,
   "znode.container.checkIntervalMs": intOr("60000", 1),
 };
 

@@ -156,6 +156,14 @@ export class DenoConnection implements Connection, PolledReads {
     }
   }
 
+  keepAlive(): void {
+    try {
+      this.#socket.setKeepAlive(true);
+    } catch {
+      // The connection has ended, which its next read or write reports.
+    }
+  }
+
   abort(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;

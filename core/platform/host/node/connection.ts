@@ -18,6 +18,7 @@ const WRITE_MAX_BYTES = 512 * 1024;
 /** For a smaller read, a copy is cheaper than telling the runtime about its buffer. */
 const IN_PLACE_MIN_BYTES = 8 * 1024;
 
+const KEEP_ALIVE_MS = 5000;
 const RESOLVED = Promise.resolve();
 
 export class NodeConnection implements Connection {
@@ -125,6 +126,10 @@ export class NodeConnection implements Connection {
         else reject(this.#failure("write to", this.#error ?? error));
       });
     });
+  }
+
+  keepAlive(): void {
+    this.#socket.setKeepAlive(true, KEEP_ALIVE_MS);
   }
 
   abort(): void {

@@ -7,6 +7,7 @@
 
 import { type Host, sleep } from "../../../platform/host/host.ts";
 import {
+  INTER_BROKER_KEEP_ALIVE,
   KafkaConnection,
   type LinkSecurity,
   UNSECURED,
@@ -247,6 +248,7 @@ export class BrokerChannel {
       clientId: `${controllerId}`,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       requestTimeoutMs: timeoutMs(),
+      ...INTER_BROKER_KEEP_ALIVE,
       ...await security(),
     });
     if (this.#isClosed) connection.close();

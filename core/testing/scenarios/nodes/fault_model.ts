@@ -29,6 +29,7 @@ const ROUND_COUNT = 3;
 const SAVED_MS = 5500;
 /** By then a running broker has looked for deleted files. */
 const LISTED_MS = 21_000;
+const FIREWALL_IDLE_MS = 15_000;
 
 interface Stage {
   readonly nodes: CombinedNodes;
@@ -103,6 +104,7 @@ const FAULTS = {
   "wrong clock": { weight: 2, run: shiftClock },
   "new address": { weight: 1, run: changeAddress },
   "network cut": { weight: 1, run: cutNetwork },
+  "restart behind a firewall": { weight: 1, run: restartBehindFirewall },
   "power cut of all nodes": { weight: 1, run: cutAllPower },
 } satisfies Record<string, Fault>;
 export type FaultName = keyof typeof FAULTS;
@@ -335,6 +337,19 @@ async function cutNetwork(stage: Stage): Promise<void> {
   ]);
   nodes.client.net.heal();
   await writeInTime(stage, transactional);
+}
+
+/** The firewall has had time to forget every idle connection when the quorum's leader goes down. */
+async function restartBehindFirewall(stage: Stage): Promise<void> {
+  const { nodes, workload } = stage;
+  await workload.endTransaction();
+  nodes.client.net.forgetIdleConnections(FIREWALL_IDLE_MS);
+  await nodes.wait(FIREWALL_IDLE_MS + 1000);
+  const id = nodes.world.leaderId()!;
+  await nodes.world.stop(id);
+  await writeInTime(stage);
+  nodes.start(id);
+  await nodes.settle();
 }
 
 async function fillDisk(stage: Stage): Promise<void> {

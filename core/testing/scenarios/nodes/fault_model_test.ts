@@ -16,7 +16,7 @@ const RUNS: readonly (readonly FaultName[])[] = [
     "old copy restored over the files",
     "lost manifest and partition files",
   ],
-  ["quick restart with lost files"],
+  ["quick restart with lost files", "restart behind a firewall"],
 ];
 
 for (const [index, faults] of RUNS.entries()) {
