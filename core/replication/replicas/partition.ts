@@ -638,7 +638,7 @@ export class Partition {
 
   /** The controller has rejected the proposed ISR, or was unreachable. */
   isrChangeRejected(): void {
-    this.#leaderState?.rejected();
+    this.#leaderState?.rejected(this.#context.monotonicMs());
     if (this.#log !== null) this.#advanceHighWatermark(this.#log);
   }
 

@@ -24,6 +24,8 @@ export interface Progress {
   leaderEndThen: number;
   /** The controller rejected it as an ISR member, and it has not fetched since. */
   isRejected: boolean;
+  /** When the controller first and last rejected it since it was in the ISR; `null` for never. */
+  rejections: { readonly firstMs: number; readonly lastMs: number } | null;
   /** It was removed from the ISR, and has not fetched since. */
   hasLeftIsr?: boolean;
 }
@@ -51,6 +53,7 @@ export function newProgress(
     fetchedMs: -Infinity,
     leaderEndThen: 0,
     isRejected: false,
+    rejections: null,
     hasLeftIsr: false,
   };
 }
@@ -93,4 +96,17 @@ export function isCaughtUp(
   },
 ): boolean {
   return endOffset === leaderEnd || nowMs - caughtUpMs <= lagMaxMs;
+}
+
+/**
+ * Whether the controller would probably reject a follower again. That is assumed for as long as
+ * its rejections have lasted, so that a single one does not delay its return.
+ */
+export function isKeptOut(
+  { rejections }: Progress,
+  { nowMs, lagMaxMs }: { readonly nowMs: number; readonly lagMaxMs: number },
+): boolean {
+  if (rejections === null) return false;
+  const { firstMs, lastMs } = rejections;
+  return nowMs - lastMs < Math.min(lastMs - firstMs, lagMaxMs);
 }

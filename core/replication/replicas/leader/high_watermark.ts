@@ -3,7 +3,7 @@
 //
 // Source: Kafka documentation, "Replication"; KIP-966 (what minimum counts).
 
-import { isCaughtUp, type Progress } from "./follower_progress.ts";
+import { isCaughtUp, isKeptOut, type Progress } from "./follower_progress.ts";
 
 interface HighWatermarkInput {
   /** The leader's own log end offset, as far as it counts. */
@@ -35,7 +35,7 @@ export function decideHighWatermark(input: HighWatermarkInput): number | null {
     const { brokerId, endOffset, isRejected, hasLeftIsr } = follower;
     const counts = isr.includes(brokerId) || proposed?.includes(brokerId) ||
       (isCaughtUp(follower, input) && isLive(brokerId) && !isRejected &&
-        !hasLeftIsr);
+        !hasLeftIsr && !isKeptOut(follower, input));
     if (counts) offset = Math.min(offset, endOffset);
   }
   return offset;

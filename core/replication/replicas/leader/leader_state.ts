@@ -130,7 +130,9 @@ export class LeaderState {
     }
     for (const id of this.#state.isr) {
       const follower = this.#followers.get(id);
-      if (follower && !state.isr.includes(id)) follower.hasLeftIsr = true;
+      if (follower === undefined || state.isr.includes(id)) continue;
+      follower.hasLeftIsr = true;
+      follower.rejections = null;
     }
     this.#state = state;
     this.#follow(nowMs);
@@ -254,12 +256,16 @@ export class LeaderState {
   }
 
   /** The proposal has failed: the ISR that the controller last confirmed applies. */
-  rejected(): void {
+  rejected(nowMs: number): void {
     for (const brokerId of this.#proposed ?? []) {
       const follower = this.#followers.get(brokerId);
       // It may be about to stop: nothing waits for it until it fetches again.
       if (follower !== undefined && !this.#state.isr.includes(brokerId)) {
         follower.isRejected = true;
+        follower.rejections = {
+          firstMs: follower.rejections?.firstMs ?? nowMs,
+          lastMs: nowMs,
+        };
       }
     }
     this.#proposed = null;

@@ -72,7 +72,7 @@ Deno.test("a follower is proposed once, when it has everything written before th
   // One at a time.
   strictEqual(leaderState.proposeExpand(3, 5, RULES), null);
   strictEqual(leaderState.proposeShrink(5, { nowMs: 900, lagMaxMs: 1 }), null);
-  leaderState.rejected();
+  leaderState.rejected(0);
   strictEqual(leaderState.proposed, null);
   deepStrictEqual(leaderState.proposeAnyExpand(5, RULES), [1, 2, 3]);
 });
@@ -83,7 +83,7 @@ Deno.test("a proposed follower counts for the high watermark until it is rejecte
   fetched(leaderState, 3, 6, { leaderEnd: 20 });
   leaderState.proposeExpand(3, 6, RULES);
   strictEqual(leaderState.highWatermark(20, 1, { ...RULES, nowMs: 900 }), 6);
-  leaderState.rejected();
+  leaderState.rejected(0);
   strictEqual(leaderState.highWatermark(20, 1, { ...RULES, nowMs: 900 }), 20);
 });
 
@@ -146,14 +146,14 @@ Deno.test("nothing waits for a rejected follower until it fetches again", () => 
   fetched(leaderState, 3, 6, { leaderEnd: 6 });
   strictEqual(leaderState.highWatermark(20, 1, RULES), 6);
   leaderState.proposeExpand(3, 6, RULES);
-  leaderState.rejected();
+  leaderState.rejected(0);
   strictEqual(leaderState.highWatermark(20, 1, RULES), 20);
   fetched(leaderState, 3, 7, { leaderEnd: 7 });
   strictEqual(leaderState.highWatermark(20, 1, RULES), 7);
   // An ISR member counts, whatever was rejected.
   fetched(leaderState, 2, 9, { leaderEnd: 9 });
   leaderState.proposeExpand(3, 7, RULES);
-  leaderState.rejected();
+  leaderState.rejected(0);
   strictEqual(leaderState.highWatermark(20, 1, RULES), 9);
   deepStrictEqual(
     [...leaderState.followers.values()].map(({ isRejected }) => isRejected),
@@ -186,7 +186,7 @@ for (
     deepStrictEqual(sent(), ["1@-1", "2@70"]);
     // An earlier request may have added it.
     strictEqual(leaderState.highWatermark(9, 1, RULES), endOffset);
-    leaderState.rejected();
+    leaderState.rejected(0);
     leaderState.fetched(
       { brokerId: 3, brokerEpoch, endOffset, startOffset: 0 },
       9,
@@ -212,4 +212,16 @@ Deno.test("a follower that has left the ISR holds no write back, and rejoins und
   fetched(leaderState, 3, 120, { leaderEnd: 130 });
   strictEqual(leaderState.highWatermark(130, 1, RULES), 120);
   deepStrictEqual(leaderState.proposeExpand(3, 120, RULES), [1, 3]);
+});
+
+Deno.test("a follower that is rejected repeatedly holds no write back for as long again", () => {
+  const leaderState = leaderStateOf({ isr: [1] });
+  for (const nowMs of [0, 40]) {
+    fetched(leaderState, 3, 5, { nowMs });
+    leaderState.proposeExpand(3, 5, RULES);
+    leaderState.rejected(nowMs);
+  }
+  fetched(leaderState, 3, 5, { nowMs: 50 });
+  strictEqual(leaderState.highWatermark(9, 1, { ...RULES, nowMs: 79 }), 9);
+  strictEqual(leaderState.highWatermark(9, 1, { ...RULES, nowMs: 80 }), 5);
 });
