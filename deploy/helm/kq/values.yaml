@@ -16,6 +16,23 @@ replicas: 3
 controllers: 3
 clusterDomain: cluster.local
 
+# By default, Kubernetes restarts the pods after a change, also while another pod is down. With `type: OnDelete`, you
+# delete each pod yourself. To switch an installed release to OnDelete, Helm 4 needs --server-side=false.
+updateStrategy: {}
+# An extra pause after each pod of a rolling update. Older versions of Kubernetes ignore it.
+minReadySeconds: 30
+# A pod is ready once its replicas are in sync.
+readinessProbe:
+  periodSeconds: 5
+  timeoutSeconds: 5
+
+# Gives each pod its broker.rack. Set one of the two values.
+rack:
+  # The label of the pod that names its zone, if your Kubernetes copies that label from the machine.
+  podLabel: ""
+  # The zones of pod 0, pod 1 and so on. This does not decide where a pod runs.
+  perPod: []
+
 # Broker settings, by their names in server.properties. They override the chart's own.
 config: {}
 # More environment variables, in the form of a container's `env`.
@@ -30,8 +47,45 @@ tls:
 scram:
   # A Secret with node-password, users and passwords. It turns on SCRAM-SHA-512 and ACLs.
   secretName: ""
-  # Users that may do everything, besides the nodes' own user kq-node.
+  # Users that may do everything, besides nodeUser.
   superUsers: [admin]
+  # The nodes' own user, and the key of its password in the Secret. Never edit that password: switch to a new user.
+  nodeUser: kq-node
+  nodePasswordKey: node-password
+
+# A listener for clients outside Kubernetes, with the TLS and SCRAM of the other listeners, and a Service for each pod.
+externalAccess:
+  enabled: false
+  # The HOST:PORT at which those clients reach pod 0, pod 1 and so on. PORT becomes the Service's port, or its node port.
+  addresses: []
+  # Allows this listener without SCRAM or client certificates.
+  allowUnauthenticated: false
+  service:
+    # LoadBalancer, NodePort or ClusterIP.
+    type: LoadBalancer
+    annotations: {}
+    # More annotations for the Service of pod 0, pod 1 and so on.
+    loadBalancerAnnotations: []
+    loadBalancerClass: ""
+    loadBalancerSourceRanges: []
+    # Cluster if empty. Local keeps the clients' addresses.
+    externalTrafficPolicy: ""
+
+networkPolicy:
+  # Closes the controller and inter-broker ports to all but the cluster's own pods.
+  enabled: false
+  # If false, only pods of this namespace with the label NAME-client=true reach the client port.
+  allowExternal: true
+  # More rules, in the form of a NetworkPolicy's `ingress`.
+  extraIngress: []
+
+serviceAccount:
+  create: false
+  # If empty: the objects' name with `create`, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
+# kq does not use the Kubernetes API.
+automountServiceAccountToken: false
 
 metrics:
   # Whether other pods may read /metrics, without authentication.
@@ -49,6 +103,9 @@ storage:
   size: 20Gi
   # The cluster's default class if empty.
   className: ""
+# In the form of a pod's `volumes`, and of a container's `volumeMounts`.
+extraVolumes: []
+extraVolumeMounts: []
 
 resources:
   requests:
@@ -66,8 +123,15 @@ podSecurityContext:
 adaptToOpenShift: true
 
 podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 # If empty, pods prefer different machines.
 affinity: {}
+# A constraint without a labelSelector counts the cluster's own pods.
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: topology.kubernetes.io/zone
+    whenUnsatisfiable: ScheduleAnyway
 terminationGracePeriodSeconds: 120

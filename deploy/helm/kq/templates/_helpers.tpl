@@ -1,4 +1,9 @@
 {{/*
+`helm upgrade --reuse-values` takes its defaults from the installed chart. So every value that is newer than
+chart 0.13.0 may be missing, and the templates read it as (.Values.a).b, with its default.
+*/}}
+
+{{/*
 The name of all objects, short enough for the pods' labels and host names. It is that of the release,
 except in a subchart, where the parent chart's objects may have that name.
 */}}
@@ -53,7 +58,7 @@ cluster.id: {{ printf "%s/%s" .Release.Namespace $identity | sha256sum | trunc 2
 controller.quorum.voters: {{ join "," $voters }}
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: INTERNAL
-listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},CONTROLLER:{{ $protocol }}
+listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},CONTROLLER:{{ $protocol }}{{ if (.Values.externalAccess).enabled }},EXTERNAL:{{ $protocol }}{{ end }}
 log.dirs: /data/kq
 default.replication.factor: {{ min 3 $replicas }}
 min.insync.replicas: {{ ternary 2 1 (ge $replicas 3) }}
@@ -76,6 +81,9 @@ ssl.client.auth: none
 {{- else }}
 ssl.client.auth: required
 listener.name.client.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- if (.Values.externalAccess).enabled }}
+listener.name.external.ssl.client.auth: {{ empty .Values.externalAccess.allowUnauthenticated | ternary "required" .Values.tls.clientAuth }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if .Values.scram.secretName }}
@@ -83,16 +91,16 @@ sasl.enabled.mechanisms: SCRAM-SHA-512
 sasl.mechanism.inter.broker.protocol: SCRAM-SHA-512
 sasl.mechanism.controller.protocol: SCRAM-SHA-512
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users: "User:kq-node{{ range .Values.scram.superUsers }};User:{{ . }}{{ end }}"
+super.users: "User:{{ include "kq.nodeUser" . }}{{ range .Values.scram.superUsers }};User:{{ . }}{{ end }}"
 {{- end }}
 {{- end -}}
 
 {{/* The kubelet can reach the HTTP port only if it is open to other pods. */}}
-{{- define "kq.probe" -}}
-{{- if .open -}}
-httpGet: { path: {{ quote .path }}, port: http }
+{{- define "kq.livenessProbe" -}}
+{{- if .Values.metrics.enabled -}}
+httpGet: { path: /livez, port: http }
 {{- else -}}
-exec: { command: [wget, -qO-, "http://127.0.0.1:9404{{ .path }}"] }
+exec: { command: [wget, -qO-, "http://127.0.0.1:9404/livez"] }
 {{- end }}
 timeoutSeconds: 5
 {{- end -}}
@@ -106,34 +114,25 @@ timeoutSeconds: 5
 {{- toJson $context -}}
 {{- end -}}
 
-{{/* Fails if an upgrade changes what a running cluster cannot change. Takes the chart's context as `root`, and `settings`. */}}
-{{- define "kq.checkUpgrade" -}}
-{{- $root := .root -}}
-{{- $name := include "kq.name" $root -}}
-{{- $fixed := dict
-  "controller.quorum.voters" "controllers and clusterDomain"
-  "listener.security.protocol.map" "tls.secretName and scram.secretName" -}}
-{{- if $root.Release.IsUpgrade -}}
-{{- range $set := (lookup "apps/v1" "StatefulSet" $root.Release.Namespace "").items -}}
-{{- $labels := $set.metadata.labels | default dict -}}
-{{- $app := get $labels "app.kubernetes.io/name" -}}
-{{- /* Chart 0.1.0 has no kq/chart label, and its name label is kq under any alias. */ -}}
-{{- $isOwn := hasKey $labels "kq/chart" | ternary (eq (get $labels "kq/chart") $root.Chart.Name) (eq $app "kq") -}}
-{{- if and (eq (get $labels "app.kubernetes.io/instance") $root.Release.Name) $isOwn -}}
-{{- if ne $set.metadata.name $name -}}
-{{- fail (printf "The upgrade would rename the StatefulSet %s to %s, which starts an empty cluster. Set fullnameOverride=%s and nameOverride=%s" $set.metadata.name $name $set.metadata.name $app) -}}
+{{- define "kq.nodeUser" -}}
+{{- .Values.scram.nodeUser | default "kq-node" -}}
 {{- end -}}
-{{- range $variable := (first $set.spec.template.spec.containers).env -}}
-{{- range $key, $values := $fixed -}}
-{{- $new := get $.settings $key -}}
-{{- if and (eq $variable.name (include "kq.variable" $key)) (ne $variable.value $new) -}}
-{{- fail (printf "The upgrade would change %s from %s to %s, which a running cluster cannot do. Keep %s as they were installed (see helm get values)" $key $variable.value $new $values) -}}
+
+{{/* Empty for the namespace's default account. */}}
+{{- define "kq.serviceAccount" -}}
+{{- with .Values.serviceAccount -}}
+{{- if .name }}{{ .name }}{{ else if .create }}{{ include "kq.name" $ }}{{ end -}}
 {{- end -}}
 {{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
+
+{{/* Shell code that sets `variable` to the pod's item of `items`, which come from the value `name`. The schema allows no quotes in them. */}}
+{{- define "kq.itemOfPod" -}}
+case $KAFKA_NODE_ID in
+{{- range $id, $item := .items }}
+  {{ $id }}) export {{ $.variable }}={{ squote $item }} ;;
+{{- end }}
+  *) echo "$POD_NAME has no entry in {{ .name }}: add one with helm upgrade" >&2; exit 2 ;;
+esac
 {{- end -}}
 
 {{/* The environment variable of a setting. */}}

@@ -1,6 +1,7 @@
 {{- $name := include "kq.name" . -}}
 {{- $settings := include "kq.settings" . | fromYaml -}}
 {{- range $key, $value := .Values.config }}{{ $_ := set $settings $key $value }}{{ end -}}
+{{- include "kq.checkValues" (dict "root" . "settings" $settings) -}}
 {{- include "kq.checkUpgrade" (dict "root" . "settings" $settings) -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -13,13 +14,24 @@ spec:
   replicas: {{ .Values.replicas }}
   # No pod becomes ready before a majority of the controllers runs; at the first start, all of them.
   podManagementPolicy: Parallel
-  # Gives a restarted broker time to rejoin the ISR before the next one stops.
-  minReadySeconds: 30
+  minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 30 }}
+  {{- with .Values.updateStrategy }}
+  updateStrategy:
+    {{- if eq (.type | default "") "OnDelete" }}
+    type: OnDelete
+    # Removes the field that Kubernetes has added by default, and rejects beside OnDelete.
+    rollingUpdate: null
+    {{- else }}
+    type: RollingUpdate
+    rollingUpdate: { partition: {{ (.rollingUpdate).partition | default 0 }} }
+    {{- end }}
+  {{- end }}
   selector:
     matchLabels: {{- include "kq.selector" . | nindent 6 }}
   template:
     metadata:
       labels: {{- include "kq.labels" . | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
         kubectl.kubernetes.io/default-container: kq
         {{- if and .Values.metrics.enabled (not .Values.metrics.podMonitor) }}
@@ -28,7 +40,15 @@ spec:
         {{- end }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      automountServiceAccountToken: false
+      {{- with include "kq.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      # Kubernetes would fill in this older field itself, and keep the account through it after its removal.
+      serviceAccount: {{ quote . }}
+      {{- end }}
+      automountServiceAccountToken: {{ .Values.automountServiceAccountToken | default false }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
@@ -44,6 +64,13 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "kq.selector" . | nindent 20 }}
         {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        {{- $selector := .labelSelector | default (dict "matchLabels" (include "kq.selector" $ | fromYaml)) }}
+        - {{ set (deepCopy .) "labelSelector" $selector | toJson }}
+        {{- end }}
+      {{- end }}
       securityContext: {{ include "kq.podSecurityContext" . }}
       containers:
         - name: kq
@@ -60,6 +87,19 @@ spec:
               if [ "$KAFKA_NODE_ID" -lt {{ .Values.controllers }} ]; then
                 KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS=$KAFKA_LISTENERS,CONTROLLER://:9093
               fi
+              {{- if (.Values.externalAccess).enabled }}
+              {{- include "kq.itemOfPod" (dict "variable" "POD_ADDRESS" "name" "externalAccess.addresses" "items" .Values.externalAccess.addresses) | nindent 14 }}
+              KAFKA_LISTENERS=$KAFKA_LISTENERS,EXTERNAL://:9095
+              KAFKA_ADVERTISED_LISTENERS=$KAFKA_ADVERTISED_LISTENERS,EXTERNAL://$POD_ADDRESS
+              {{- end }}
+              {{- with (.Values.rack).perPod }}
+              {{- include "kq.itemOfPod" (dict "variable" "KAFKA_CFG_BROKER_RACK" "name" "rack.perPod" "items" .) | nindent 14 }}
+              {{- end }}
+              {{- with (.Values.rack).podLabel }}
+              if [ -z "$KAFKA_CFG_BROKER_RACK" ]; then
+                echo "$POD_NAME has no label {{ . }}: correct rack.podLabel, or use rack.perPod" >&2; exit 2
+              fi
+              {{- end }}
               exec kq broker start --from-env
           env:
             - name: KQ_REPLACES
@@ -67,6 +107,16 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            {{- if not (hasKey $settings "broker.machine") }}
+            - name: KAFKA_CFG_BROKER_MACHINE
+              valueFrom:
+                fieldRef: { fieldPath: spec.nodeName }
+            {{- end }}
+            {{- with (.Values.rack).podLabel }}
+            - name: KAFKA_CFG_BROKER_RACK
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['{{ . }}']" }
+            {{- end }}
             {{- range $key, $value := $settings }}
             - name: {{ include "kq.variable" $key }}
               {{- /* toJson writes large numbers without an exponent. */}}
@@ -75,9 +125,9 @@ spec:
             {{- with .Values.scram.secretName }}
             {{- range $prefix := list "INTER_BROKER" "CONTROLLER" }}
             - name: KAFKA_{{ $prefix }}_USER
-              value: kq-node
+              value: {{ include "kq.nodeUser" $ | quote }}
             - name: KAFKA_{{ $prefix }}_PASSWORD_FILE
-              value: /etc/kq/scram/node-password
+              value: /etc/kq/scram/{{ $.Values.scram.nodePasswordKey | default "node-password" }}
             {{- end }}
             - name: KAFKA_CLIENT_USERS_FILE
               value: /etc/kq/scram/users
@@ -89,14 +139,27 @@ spec:
             - { name: client, containerPort: 9092 }
             - { name: controller, containerPort: 9093 }
             - { name: internal, containerPort: 9094 }
+            {{- if (.Values.externalAccess).enabled }}
+            - { name: external, containerPort: 9095 }
+            {{- end }}
             - { name: http, containerPort: 9404 }
-          startupProbe: {{- include "kq.probe" (dict "open" .Values.metrics.enabled "path" "/livez") | nindent 12 }}
+          startupProbe: {{- include "kq.livenessProbe" . | nindent 12 }}
             periodSeconds: 5
             failureThreshold: 120
-          livenessProbe: {{- include "kq.probe" (dict "open" .Values.metrics.enabled "path" "/livez") | nindent 12 }}
+          livenessProbe: {{- include "kq.livenessProbe" . | nindent 12 }}
             failureThreshold: 6
-          readinessProbe: {{- include "kq.probe" (dict "open" .Values.metrics.enabled "path" "/readyz?in-sync") | nindent 12 }}
-            periodSeconds: 5
+          readinessProbe:
+            # Puts the reason into the pod's events. httpGet and wget would drop the body of a 503.
+            exec:
+              command:
+                - sh
+                - -c
+                - |
+                  reason=$(printf 'GET /readyz?in-sync HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' | nc 127.0.0.1 9404 | tail -n 1)
+                  echo "${reason:-The broker does not respond on port 9404.}"
+                  [ "$reason" = ready ]
+            periodSeconds: {{ (.Values.readinessProbe).periodSeconds | default 5 }}
+            timeoutSeconds: {{ (.Values.readinessProbe).timeoutSeconds | default 5 }}
           resources: {{ toJson .Values.resources }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -111,6 +174,7 @@ spec:
             - { name: {{ $kind }}, mountPath: /etc/kq/{{ $kind }}, readOnly: true }
             {{- end }}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - { name: cache, emptyDir: {} }
         - { name: tmp, emptyDir: {} }
@@ -121,6 +185,7 @@ spec:
           secret: { secretName: {{ quote . }}, defaultMode: 288 }
         {{- end }}
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -4,10 +4,10 @@
 from_conda helm kubernetes-helm=4.2.0
 start_kubernetes
 
-# With metrics, the probes use HTTP. A probe that starts a process takes seconds under emulation, and the broker can stall
+# With metrics, only the readiness probe starts a process. That takes seconds under emulation, and the broker can stall
 # for longer than its default session timeout.
 requires "helm install" helm install kq "$root/deploy/helm/kq" --set replicas=1,controllers=1,image.pullPolicy=Never,metrics.enabled=true \
-  --set 'config.broker\.session\.timeout\.ms=60000'
+  --set 'config.broker\.session\.timeout\.ms=60000' --set readinessProbe.periodSeconds=30,readinessProbe.timeoutSeconds=60
 host=kq-0.kq-nodes.default.svc.cluster.local
 pod() { kubectl get pod kq-0 -o "jsonpath={$1}"; }
 # await_pod NAME
