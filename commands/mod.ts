@@ -15,6 +15,11 @@ export const commands: CommandTable = [
     load: () => import("./broker/list.ts"),
   },
   {
+    name: "broker history",
+    summary: "Show the brokers' traffic in the last 24 hours",
+    load: () => import("./broker/history.ts"),
+  },
+  {
     name: "broker reload",
     summary: "Reload the brokers' TLS certificates now",
     load: () => import("./broker/reload.ts"),
@@ -443,6 +448,11 @@ export const commands: CommandTable = [
     name: "cluster verify",
     summary: "Compare the replicas, and rebuild corrupt ones",
     load: () => import("./cluster/verify.ts"),
+  },
+  {
+    name: "cluster events",
+    summary: "Show what happened recently, and why",
+    load: () => import("./cluster/events.ts"),
   },
   {
     name: "cluster losses",

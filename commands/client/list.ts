@@ -33,7 +33,8 @@ export default command({
     clients write to a topic.
 
     If clients have strained a broker's memory, connections, producer ids, groups or rebalances
-    within the last day, a note names the top client, even if it has disconnected.`,
+    within the last day, a note names the top client, even if it has disconnected. So it does for a
+    client that keeps opening a producer for only a few records.`,
   args: [],
   flags: {
     sample: {

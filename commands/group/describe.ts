@@ -8,7 +8,11 @@ import {
   outputFlags,
   type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
-import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
+import {
+  isTableForPerson,
+  printRows,
+  type Row,
+} from "../../core/tools/cli/formats/rows.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
@@ -48,6 +52,13 @@ import {
   noteHidden,
 } from "../../core/tools/access/visibility.ts";
 import { groupLags } from "../../core/tools/groups/group_lags.ts";
+import { wrapCell } from "../../core/tools/cli/formats/fit_table.ts";
+import { escapeUnseen } from "../../core/platform/base/events.ts";
+import {
+  causeWithClient,
+  lastRebalances,
+} from "../../core/tools/events/rebalances.ts";
+import type { EventRecord } from "../../core/broker/features/console/rows.ts";
 
 /** How long the rates are sampled, if there is something to measure. */
 const SAMPLE_MS = 1000;
@@ -59,7 +70,10 @@ export default command({
     10s. "?" means that nothing was committed during the sample, and "never" that the lag is not
     shrinking. For a share group, COMMITTED is the start offset, and the lag counts the records that
     are not finished yet. Its retried, dead-lettered, discarded and expired records are totals since
-    its offsets were last reset. For the tasks of a streams group, see kq streams status.`,
+    its offsets were last reset. For the tasks of a streams group, see kq streams status.
+
+    A terminal and the JSON formats also show the last rebalance and its cause, if the group's
+    coordinator is a kq broker that has seen one. kq cluster events --group lists the earlier ones.`,
   args: [{
     name: "GROUP",
     doc: "A group; with --regex, a pattern",
@@ -101,7 +115,13 @@ export default command({
         );
         const showsLag = !flags.members || flags.state || flags.offsets ||
           !["table", "wide", "csv"].includes(flags.output);
-        const [ages, rates] = await Promise.all([
+        const showsRebalance = isTableForPerson(context.out, flags.output) ||
+          ["json", "ndjson", "yaml"].includes(flags.output);
+        const [rebalances, ages, rates] = await Promise.all([
+          lastRebalances(
+            admin.cluster,
+            showsRebalance ? found.map(({ group }) => group) : [],
+          ),
           mapConcurrently(
             found,
             AGE_READS_MAX,
@@ -132,7 +152,12 @@ export default command({
           );
         }
         const groups = found.map((lag, index) =>
-          documentOf(lag, ages[index], rates.get(lag.group.group) ?? null)
+          documentOf(
+            lag,
+            ages[index],
+            rates.get(lag.group.group) ?? null,
+            rebalances.get(lag.group.group),
+          )
         );
         const failed = lags.filter((lag) => lag.error !== null);
         // OffsetFetch omits the topics that the user may not describe.
@@ -164,12 +189,14 @@ type GroupDocument = Row & {
   readonly group: string;
   readonly partitions: readonly Row[];
   readonly members: readonly Row[];
+  readonly lastRebalance: Pick<EventRecord, "time" | "client" | "cause"> | null;
 };
 
 function documentOf(
   { group, partitions }: GroupLag,
   { ages, error }: UnreadAges,
   rate: GroupRate | null,
+  rebalance: EventRecord | undefined,
 ): GroupDocument {
   const ageOf = (place: GroupLag["partitions"][number]) =>
     place.lag === 0
@@ -201,6 +228,13 @@ function documentOf(
     producedPerSecond: rounded(rate?.producedPerSecond),
     drainSeconds: rounded(rate?.drainSeconds),
     isDraining: rate === null ? null : rate.drainSeconds !== null,
+    lastRebalance: rebalance
+      ? {
+        time: rebalance.lastTime,
+        client: rebalance.client,
+        cause: rebalance.cause,
+      }
+      : null,
     ...shareCountsOf(partitions),
     members: group.members.map((member) => ({
       memberId: member.memberId,
@@ -333,6 +367,13 @@ async function print(
       if (!isFirst) await out.line("");
       isFirst = false;
       await printRows(out, format, { ...tables[name], nameField });
+    }
+    for (const { group, lastRebalance: last } of groups) {
+      if (last === null || (asked.length > 0 && !flags.state)) continue;
+      const text = escapeUnseen(
+        `Last rebalance of ${group} at ${last.time}, ${causeWithClient(last)}`,
+      );
+      await out.line(`\n${wrapCell(text, out.width).join("\n")}`);
     }
     return;
   }

@@ -404,6 +404,8 @@ export const newerRequests: readonly AccessRequest[] = [
   request("ReconcileLogs", 0, { transactions: [], logEnds: [] }),
   request("InjectFault", 0, { operation: '{"kind":"list"}' }),
   request("DescribeConnections", 0, {}),
+  request("DescribeEvents", 0, {}),
+  request("DescribeLoadHistory", 0, {}),
   request("MovePartitions", 0, { topics: [] }),
   request("ReadMbeans", 0, { patterns: [] }),
   request("DescribeTieredLog", 0, {

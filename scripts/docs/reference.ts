@@ -5,9 +5,11 @@ import { libraryPage } from "./library_page.ts";
 import { settingsPage } from "./settings_page.ts";
 import { permissionsPage } from "./permissions_page.ts";
 import { sqlFunctionsPage } from "./sql_functions_page.ts";
+import { eventsPage } from "./events_page.ts";
 
 const pages: Record<string, string> = {
   "docs/reference/commands.md": await commandsPage(),
+  "docs/reference/events.md": eventsPage(),
   "docs/reference/permissions.md": permissionsPage(),
   "docs/reference/settings.md": settingsPage(),
   "docs/reference/sql-functions.md": sqlFunctionsPage(),

@@ -51,14 +51,14 @@ const GROUPS: readonly Group[] = [
     description: "the server: request handlers, features, start and stop",
     folders:
       "common auth metadata_copy config append workers deleted_topics transactions share_partitions api quotas fetch monitor dispatch handlers " +
-      "features/trash features/mirror_topics features/tiered features/replica_checks features/losses features/self_repair features/console features/validation features/faults features/backup_claims features/audit features lifecycle kraft adoption",
+      "features/trash features/mirror_topics features/tiered features/replica_checks features/losses features/self_repair features/console features/validation features/faults features/backup_claims features/events features/audit features lifecycle kraft adoption",
   },
   {
     name: "tools",
     description:
       "the commands' logic, with a folder for each subject, such as offsets, configs, groups and health",
     folders:
-      "cli connection change access inventory topics groups offsets transactions records queues brokers health mirror reassignment nodes configs " +
+      "cli connection change access inventory topics groups offsets transactions records queues brokers events health mirror reassignment nodes configs " +
       "doctor top perf sql_shell registry apply backup site servers zookeeper console_runner test_cluster",
   },
   {

@@ -83,7 +83,12 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
     needs: "",
     note: "for the user's own tokens, after authentication",
   },
+  DescribeEvents: {
+    needs: "",
+    note: "each event needs [its own permission](events.md)",
+  },
   DescribeGroups: { needs: "Describe Group" },
+  DescribeLoadHistory: { needs: "Describe Cluster" },
   DescribeLogDirs: { needs: "Describe Cluster" },
   DescribeProducers: { needs: "Read Topic" },
   DescribeQuorum: { needs: "Describe Cluster" },

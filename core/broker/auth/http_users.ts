@@ -17,7 +17,7 @@ import {
 } from "../../platform/base/bytes.ts";
 import { hash } from "../../platform/base/hash.ts";
 import { Serial } from "../../platform/base/serial.ts";
-import { type Logger, WARN } from "../../platform/base/logger.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import { HOUR_MS, MINUTE_MS } from "../../platform/base/units.ts";
 import { Secret } from "../../platform/config/secret.ts";
 import { type ClientHost, sleep } from "../../platform/host/host.ts";
@@ -32,6 +32,8 @@ import {
 import { BearerClient } from "../../platform/security/sasl/oauthbearer.ts";
 import { passwordLogin } from "../../platform/security/sasl/own_login.ts";
 import { failedAuthentication } from "../../platform/base/audit.ts";
+import { rejectedConnection } from "../../platform/base/events.ts";
+import { hostOf } from "../../platform/base/peer_host.ts";
 
 /** One mechanism of one listener. */
 export interface LoginWay {
@@ -108,7 +110,7 @@ export class HttpUsers {
     this.#usersVersion = usersVersion;
     const known = this.#proved.get(line) ?? this.#waiting.get(line)?.user;
     if (known !== undefined) return await known;
-    const address = addressOf(request.peer);
+    const address = hostOf(request.peer);
     const own = [...this.#waiting.values()].filter((each) =>
       each.address === address
     );
@@ -180,8 +182,8 @@ export class HttpUsers {
     }
     const reason = [...reasons].join("; ") || "no mechanism takes it";
     logger(`A login over HTTP from ${request.peer} failed: ${reason}`, {
-      ...WARN,
-      audit: failedAuthentication(addressOf(request.peer), "HTTP", reason),
+      ...rejectedConnection(request.peer, reason, "login-failed"),
+      audit: failedAuthentication(hostOf(request.peer), "HTTP", reason),
     });
     await sleep(host.clock, failureDelayMs());
     throw loginNeeded(
@@ -202,11 +204,6 @@ export function loginNeeded(
   return new HttpStatusError(401, text, {
     "WWW-Authenticate": `${scheme} realm="kq", charset="UTF-8"`,
   });
-}
-
-/** The host of `HOST:PORT`. */
-export function addressOf(peer: string): string {
-  return peer.replaceAll(/^\[|\]?:\d+$/g, "");
 }
 
 export function takesTokens({ mechanism }: LoginWay): boolean {

@@ -41,6 +41,7 @@ import {
   issuerWarning,
   requireIssuer,
 } from "../../platform/security/sasl/expected_issuer.ts";
+import { rejectedConnection } from "../../platform/base/events.ts";
 
 export interface LoginsOptions {
   readonly host: Host;
@@ -103,13 +104,15 @@ export class SaslListeners {
     const rules = this.#rules.get(connection.listenerName);
     if (rules === undefined) return null;
     const counts = this.#options.metrics.listener(connection.listenerName);
-    let hasFailed = false;
+
     const recordFailure = (reason: string, level: "warn" | "debug") => {
-      if (hasFailed) return;
-      hasFailed = true;
+      if (connection.hasFailedLogin) return;
+      connection.hasFailedLogin = true;
       counts.failedLogins.count++;
       const { peerHost, listenerName } = connection;
       this.#options.logger(`Rejected ${peerHost}: ${reason}`, {
+        ...level === "warn" &&
+          rejectedConnection(connection.peer, reason, "login-failed"),
         level,
         audit: failedAuthentication(peerHost, listenerName, reason),
       });

@@ -16,6 +16,8 @@ import { createImplicitly, type TopicMaker } from "./internal_topic.ts";
 import type { AuditActor } from "../../platform/base/audit_event.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { CreateTopicOptions } from "../../replication/controller/cluster.ts";
+import { logEvent } from "../../platform/base/events.ts";
+import { clientOfActor } from "../../platform/monitor/audit_events.ts";
 
 interface AutoCreator extends TopicMaker {
   readonly host: Pick<Host, "clock">;
@@ -161,6 +163,13 @@ export class AutoCreation {
         replicationFactor: config["default.replication.factor"],
       }, actor);
       this.#rejection = null;
+      logEvent(logger, {
+        kind: "topic-auto-created",
+        topic: name,
+        client: clientOfActor(actor),
+        cause:
+          "the client requested a topic that did not exist, and auto.create.topics.enable is true",
+      });
     } catch (error) {
       if (
         error instanceof KafkaError &&

@@ -3,7 +3,7 @@
 // Memory and connections are sampled only while they are short. Producer ids, groups and
 // rebalances are counted as clients cause them. A report outlives the clients' connections.
 
-import { type Logger, WARN } from "../../platform/base/logger.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import {
   HOUR_MS,
   MIB,
@@ -20,6 +20,8 @@ import {
   type ClientName,
   TopClients,
 } from "./top_clients.ts";
+import { eventFacts, logEvent } from "../../platform/base/events.ts";
+import { eventClient } from "./request_events.ts";
 
 /** What a connection adds to its client's amount. */
 const SAMPLED = {
@@ -38,6 +40,11 @@ const COUNTED = {
     what: "many new producer ids",
     periodMs: HOUR_MS,
     countMin: 20_000,
+  },
+  "short-lived-producers": {
+    what: "many producers that closed after a few requests",
+    periodMs: 10 * MINUTE_MS,
+    countMin: 20,
   },
   groups: { what: "many new groups", periodMs: HOUR_MS, countMin: 1000 },
   rebalances: {
@@ -89,8 +96,20 @@ export class ClientStrain {
     this.#options = options;
   }
 
-  /** A client has caused one more. */
-  count(resource: Counted, client: ClientName): void {
+  /** A connection has closed soon after its first few writes. */
+  countShortLivedProducer(client: ClientName, topic: string): void {
+    if (!this.count("short-lived-producers", client)) return;
+    logEvent(this.#options.logger, {
+      kind: "short-lived-producers",
+      topic,
+      client: eventClient({ connection: client, clientId: client.clientId }),
+      cause:
+        "it keeps opening a new producer, which closes after a few requests; reuse one producer for all records",
+    });
+  }
+
+  /** A client has caused one more. @returns Whether that client is reported. */
+  count(resource: Counted, client: ClientName): boolean {
     const atMs = this.#options.clock.monotonicMs();
     const { what, periodMs, countMin } = COUNTED[resource];
     let period = this.#periods.get(resource);
@@ -102,12 +121,13 @@ export class ClientStrain {
       ? this.#options.config()["producer.id.max.count"]
       : Infinity;
     const { clients } = period;
-    if (clients.add(client, 1) < Math.min(countMin, limit / 2)) return;
+    if (clients.add(client, 1) < Math.min(countMin, limit / 2)) return false;
     this.#note(resource, {
       atMs,
       what: `${what} within ${periodMs / MINUTE_MS} minutes`,
       clients,
     });
+    return true;
   }
 
   /** A resource is short now. Looks at all connections, at most once a second. */
@@ -139,13 +159,19 @@ export class ClientStrain {
 
   #note(resource: Resource, strain: Strain): void {
     this.#strains.set(resource, strain);
+    // Scripts do this too, so it is no warning. It has its own event.
+    if (resource === "short-lived-producers") return;
     const loggedMs = this.#loggedMs.get(resource) ?? -Infinity;
     if (strain.atMs - loggedMs < LOG_INTERVAL_MS) return;
     this.#loggedMs.set(resource, strain.atMs);
-    const { problem, remedy } = this.#report(resource, strain);
+    const { problem, remedy, clients: [top] } = this.#report(resource, strain);
     this.#options.logger(
       `Clients strain this broker: ${problem}: ${remedy}`,
-      WARN,
+      eventFacts({
+        kind: "client-strain",
+        client: eventClient({ connection: top, clientId: top.clientId }),
+        cause: `${strain.what}, and this is the top client: ${remedy}`,
+      }),
     );
   }
 

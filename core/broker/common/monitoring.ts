@@ -17,6 +17,7 @@ import type { Program } from "../../platform/monitor/process_mbeans.ts";
 import type { ServerMemory } from "../../platform/rpc/server_memory.ts";
 import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import type { ClientStrain } from "./client_strain.ts";
+import type { EventHistory } from "../../platform/monitor/event_history.ts";
 
 const TICKS_PER_DISK_LOOK = 12;
 
@@ -36,6 +37,7 @@ interface MonitoredParts {
   /** The memory held by requests and responses in progress. */
   readonly memory: () => ServerMemory;
   readonly strain: ClientStrain;
+  readonly events: EventHistory;
 }
 
 /**

@@ -8,6 +8,7 @@ export type Resource =
   | "memory-waits"
   | "connections"
   | "producer-ids"
+  | "short-lived-producers"
   | "groups"
   | "rebalances";
 
@@ -24,6 +25,8 @@ export function remedyFor(resource: Resource, client: ClientName): string {
     case "producer-ids":
       return "reuse its producers; producer.id.expiration.ms and " +
         "producer.id.max.count limit the ids that are kept";
+    case "short-lived-producers":
+      return "create one producer, and reuse it for all records";
     case "groups":
       return "give it a fixed group.id, and ACLs for that group only; " +
         "offsets.retention.minutes limits how long empty groups are kept";

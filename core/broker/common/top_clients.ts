@@ -1,5 +1,10 @@
 // Sums something by client in bounded memory, and keeps the clients with the most.
 
+import {
+  CLIENT_TEXT_LENGTH_MAX,
+  idPattern,
+} from "../../platform/base/events.ts";
+
 export interface ClientName {
   readonly principal: string;
   readonly clientId: string;
@@ -14,13 +19,6 @@ export interface ClientAmount extends ClientName {
 }
 
 const CLIENTS_MAX = 64;
-const ID_LENGTH_MAX = 100;
-/** Clients number their instances, or give them UUIDs. */
-const INSTANCE = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+/g;
-
-function idPattern(clientId: string): string {
-  return clientId.slice(0, ID_LENGTH_MAX).replace(INSTANCE, "*");
-}
 
 /** The same for all instances of one application on one host. */
 export function clientKey(
@@ -36,7 +34,7 @@ export class TopClients {
   /** @returns The client's sum. */
   add(name: ClientName, amount: number): number {
     const key = clientKey(name);
-    const clientId = name.clientId.slice(0, ID_LENGTH_MAX);
+    const clientId = name.clientId.slice(0, CLIENT_TEXT_LENGTH_MAX);
     let entry = this.#entries.get(key);
     if (entry === undefined) {
       const { principal, peerHost } = name;

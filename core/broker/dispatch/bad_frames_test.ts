@@ -37,7 +37,11 @@ function onBroker(
   Deno.test(name, async () => {
     const sim = simHost(21);
     await sim.run(async () => {
-      const broker = await TestBroker.start(sim.host, overrides);
+      // Repeated rejections of one host are logged at the debug level.
+      const broker = await TestBroker.start(sim.host, {
+        "log.level": "kafka.network=DEBUG",
+        ...overrides,
+      });
       const { address } = broker.running.addresses[0];
       const connect = async () =>
         new WireClient(sim.host, await sim.host.net.connect(address));

@@ -24,9 +24,12 @@ import {
   OPENING_APIS,
   roleOf,
 } from "./connection_role.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
 
 /** Bounds the memory of a connection that outlives many topics. */
 const PRODUCED_TOPICS_MAX = 10_000;
+/** Enough to negotiate, authenticate, fetch metadata and a producer id, and write a few times. */
+const SHORT_LIVED_REQUESTS_MAX = 12;
 
 /** A connection as request handlers see it. */
 export class BrokerConnection implements ClientConnection {
@@ -66,6 +69,7 @@ export class BrokerConnection implements ClientConnection {
     this.#certified = certified ?? ANONYMOUS;
     this.authorizer = new Authorizer(broker, this);
     connection.owner = () => this.#key ?? clientKey(this);
+    void connection.closed.then(() => this.#noteIfShortLived());
   }
 
   /**
@@ -97,6 +101,17 @@ export class BrokerConnection implements ClientConnection {
 
   get memoryBytes(): number {
     return this.#connection.memoryBytes;
+  }
+
+  #noteIfShortLived(): void {
+    const { host, monitoring } = this.#broker;
+    const [topic] = this.produced.keys();
+    if (
+      topic !== undefined && this.requestCount <= SHORT_LIVED_REQUESTS_MAX &&
+      host.clock.monotonicMs() - this.firstRequestMs < MINUTE_MS
+    ) {
+      monitoring.parts.strain.countShortLivedProducer(this, topic);
+    }
   }
 
   noteNewProducer(): void {

@@ -8,7 +8,10 @@ import {
 import { BrokerConnection } from "./broker_connection.ts";
 
 Deno.test("a connection has its user's name before its first request after authentication is complete", () => {
-  const connection = { peerHost: "10.0.0.7" } as ServerConnection;
+  const connection = {
+    peerHost: "10.0.0.7",
+    closed: new Promise<void>(() => {}),
+  } as ServerConnection;
   const login: { principal: string } = { principal: ANONYMOUS };
   const client = new BrokerConnection(
     connection,

@@ -43,6 +43,7 @@ import { requestReader } from "./request_limits.ts";
 import type { BrokerConnection } from "./broker_connection.ts";
 import { encodeReply } from "./response_frame.ts";
 import { GROUP_APIS, watchingGroup } from "./group_strain.ts";
+import { rejectedConnection } from "../../platform/base/events.ts";
 
 /** API key, version and correlation id: what every header starts with. */
 const HEADER_START_BYTES = 8;
@@ -143,6 +144,10 @@ export class Call implements Completion {
       this.#broker.logger(
         `Rejected a request from ${this.#context.connection.peer}: ` +
           `${error.message}`,
+        rejectedConnection(
+          this.#connection.peer,
+          `a ${request.name} does not decode`,
+        ),
       );
       return this.#reject(
         { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: error.message },

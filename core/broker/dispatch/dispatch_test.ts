@@ -44,6 +44,7 @@ class Bench {
     listenerName: "PLAINTEXT",
     isOpen: true,
     attachment: null,
+    closed: new Promise(() => {}),
   } as unknown as ServerConnection;
   readonly #handler;
 

@@ -17,6 +17,7 @@ import { validationFeature } from "./validation/feature.ts";
 import { auditFeature } from "./audit/feature.ts";
 import { backupClaimsFeature } from "./backup_claims/feature.ts";
 import { lossesFeature } from "./losses/feature.ts";
+import { eventsFeature } from "./events/feature.ts";
 
 export interface FeatureOptions
   extends ConsoleFeatureOptions, FaultsOptions, TieredOptions {}
@@ -32,6 +33,7 @@ export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
     lossesFeature,
     selfRepairFeature,
     backupClaimsFeature,
+    eventsFeature,
     consoleFeature(options),
     faultsFeature(options),
     // Last, so that it sees what an injected fault has made of a request.

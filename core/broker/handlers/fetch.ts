@@ -50,6 +50,7 @@ import {
 import { DownConversion, freedAfterUse } from "../fetch/down_conversion.ts";
 import { responseBufferBytes } from "../fetch/response_size.ts";
 import { sum } from "../../platform/base/sum.ts";
+import { noteOffsetOutOfRange } from "../common/request_events.ts";
 
 type Uses =
   | "fetchSessions"
@@ -376,7 +377,11 @@ class Fetch {
         read: place === null ? read : redirected(read, place),
       };
     } catch (error) {
-      return { partition, read: this.#reject(wanted, error) };
+      const read = this.#reject(wanted, error);
+      if (partition && read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+        noteOffsetOutOfRange(this.#context, partition, wanted.fetchOffset);
+      }
+      return { partition, read };
     }
   }
 

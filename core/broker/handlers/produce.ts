@@ -48,6 +48,10 @@ import { produceOrder } from "../api/request_order.ts";
 import { type Inspections, inspectRequest } from "./inspect_request.ts";
 import type { AppendSource, Reviews } from "../append/admission.ts";
 import { hasFullQueue, queueWait } from "../append/write_queue.ts";
+import {
+  describeRejection,
+  noteRejectedAppend,
+} from "../common/request_events.ts";
 
 type Uses =
   | "admission"
@@ -200,7 +204,7 @@ function respondByAcks(
   results: readonly PartitionResult[],
 ): Response | null | Promise<Response | null> {
   context.resources?.releaseFrame();
-  if (request.acks === ACKS_NONE) return endWithoutResponse(results);
+  if (request.acks === ACKS_NONE) return endWithoutResponse(context, results);
   return request.acks === ACKS_ALL
     ? respondWhenReplicated(request, context, results)
     : respondWhenDurable(context, results);
@@ -448,13 +452,17 @@ function rejectAll(request: ProduceRequest, error: unknown): PartitionResult[] {
 }
 
 /** @throws {FrameError} If a record was rejected: nothing else reaches the producer. */
-function endWithoutResponse(results: readonly PartitionResult[]): null {
+function endWithoutResponse(
+  context: HandlerContext<Uses>,
+  results: readonly PartitionResult[],
+): null {
   for (const { topic, index, outcome } of results) {
     if (outcome.kind === "appended") continue;
-    const { errorMessage } = failureOf(outcome.error);
+    const failure = failureOf(outcome.error);
+    noteRejectedAppend(context, topic, failure);
     throw new FrameError(
       `records for ${topic}-${index} with acks=0 were rejected: ` +
-        `${errorMessage}`,
+        describeRejection(failure),
     );
   }
   return null;
@@ -514,6 +522,7 @@ function rejection(
     context.broker,
     `append to ${topic}-${index}`,
   );
+  noteRejectedAppend(context, topic, { errorCode, errorMessage });
   const partition = context.broker.partitions.find(topic, index);
   return {
     index,

@@ -188,7 +188,11 @@ Deno.test("Produce rejects invalid records per partition", async () => {
       strictEqual(taken.errorCode, ErrorCode.NONE, what);
     }
     strictEqual(broker.broker.partitions.get("t", 0).log!.logEndOffset, 0);
-    deepStrictEqual(broker.lines, [], "what clients get wrong is no news");
+    deepStrictEqual(
+      broker.lines.filter((line) => !line.startsWith("Event produce-rejected")),
+      [],
+      "what clients get wrong is only an event",
+    );
   }, { "message.max.bytes": 4000 });
 });
 

@@ -26,6 +26,7 @@ import type { FrameHandler } from "../../platform/rpc/server_connection.ts";
 import { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
 import { ClusterClock } from "../../replication/replicas/cluster_clock.ts";
 import { ClientStrain } from "../common/client_strain.ts";
+import { EventHistory } from "../../platform/monitor/event_history.ts";
 
 /** The parts of a broker whose startup is complete. */
 export interface Serving {
@@ -72,6 +73,8 @@ export class BrokerInstance {
     const clock = this.clock = new ClusterClock(given.host.clock);
     const levels = logLevels(given.config["log.level"], BrokerLogger);
     this.log = new ServerLog(clock.machine, levels, given.logger);
+    const events = new EventHistory(clock.machine);
+    this.log.onEvent = (event) => events.add(event);
     const strain = new ClientStrain({
       clock,
       config: () => this.configuration.config,
@@ -83,6 +86,7 @@ export class BrokerInstance {
       connections: () => this.rpcServer.connections,
       memory: () => this.rpcServer.memory,
       strain,
+      events,
     });
     const logger = this.loggerOf("server");
     const options = this.options = {

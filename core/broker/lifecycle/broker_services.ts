@@ -53,6 +53,8 @@ import type { ClusterClock } from "../../replication/replicas/cluster_clock.ts";
 import { transactionFlushRule } from "../transactions/flushed_transactions.ts";
 import { loadTails } from "../../replication/replicas/uncommitted_tails.ts";
 import { departureLevel } from "../../replication/metadata/departure.ts";
+import { eventFacts } from "../../platform/base/events.ts";
+import { INFO } from "../../platform/base/logger.ts";
 
 interface ServingOptions extends
   Pick<
@@ -200,7 +202,12 @@ export class BrokerServices {
       onEnded: ({ id, epoch }) => {
         logger(
           `The process of broker ${id} has exited, according to its host`,
-          departureLevel(cluster.image, id),
+          departureLevel(cluster.image, id) === INFO ? INFO : eventFacts({
+            kind: "broker-unreachable",
+            brokerId: id,
+            identity: `${epoch}`,
+            cause: "its process exited without a controlled shutdown",
+          }),
         );
         cluster.brokerEnded(id, epoch);
       },

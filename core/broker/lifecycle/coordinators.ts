@@ -15,12 +15,13 @@ import {
   TRANSACTIONS_TOPIC,
 } from "../../coordinators/transactions/transaction_coordinator.ts";
 import type { ProducerIds } from "../transactions/producer_ids.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 
 interface CoordinatorOptions {
   readonly host: Host;
   readonly cluster: ClusterMembership;
   readonly config: () => BrokerConfig;
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
 }
 
 /** Creates the coordinator of groups and their offsets. */

@@ -8,12 +8,7 @@
 // (*) Open to all clients with http.metrics.open.
 
 import type { HttpListener } from "../../platform/config/broker/http_listeners.ts";
-import {
-  addressOf,
-  HttpUsers,
-  loginNeeded,
-  type LoginWay,
-} from "../auth/http_users.ts";
+import { HttpUsers, loginNeeded, type LoginWay } from "../auth/http_users.ts";
 import type { BrokerEndpoint } from "../../replication/metadata/cluster_image.ts";
 import {
   type HttpReply,
@@ -26,6 +21,7 @@ import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { Authorizer } from "../auth/authorizer.ts";
 import { metricsRoutes } from "./metrics_routes.ts";
 import type { Served } from "../api/feature.ts";
+import { hostOf } from "../../platform/base/peer_host.ts";
 
 /** The paths that are served without a feature. */
 export const METRICS_PATHS: readonly RegExp[] = [
@@ -95,7 +91,7 @@ export class GuardedRoutes {
     const user = await this.#users.of(request);
     if (user === null) throw loginNeeded(request);
     const principal = `User:${user.name}`;
-    const peerHost = addressOf(request.peer);
+    const peerHost = hostOf(request.peer);
     const authorizer = new Authorizer(this.#served.broker, {
       principal,
       peerHost,

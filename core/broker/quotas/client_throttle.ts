@@ -12,6 +12,8 @@ import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { FetchRequest } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { HandlerContext, ServedApi } from "../api/context.ts";
+import { logEvent } from "../../platform/base/events.ts";
+import { eventClient } from "../common/request_events.ts";
 
 /** The maximum throttle time for the request time quota, as in Kafka. */
 const REQUEST_WAIT_MAX_MS = 1000;
@@ -107,7 +109,23 @@ export function waitAfter(
     waits.push(quotas.use("consumer_byte_rate", who, sizeBytes));
   }
   if (MUTATIONS.has(api.key)) waits.push(quotas.mutationWaitMs(who));
-  return Math.max(...waits);
+  const waitMs = Math.max(...waits);
+  if (waitMs > 0) {
+    const quota = waitMs === waits[0] ? "request_percentage" : ownQuotaOf(api);
+    logEvent(context.broker.logger, {
+      kind: "client-throttled",
+      client: eventClient(context),
+      cause: `it exceeded its ${quota} quota, and had to wait ${
+        Math.ceil(waitMs)
+      } ms (kq quota list)`,
+    });
+  }
+  return waitMs;
+}
+
+function ownQuotaOf({ key }: ServedApi): string {
+  if (APPENDS.has(key)) return "producer_byte_rate";
+  return FETCHES.has(key) ? "consumer_byte_rate" : "controller_mutation_rate";
 }
 
 function requestWaitMs(

@@ -48,7 +48,7 @@ export async function readMbeans(
  * A connection attempt is shared, and may belong to a call with a later deadline. A request
  * sent after its own deadline would time out at once and close the connection for all calls.
  */
-function connectInTime(
+export function connectInTime(
   cluster: Cluster,
   brokerId: number,
   deadlineMs: number,

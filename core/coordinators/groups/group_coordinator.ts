@@ -36,6 +36,9 @@ import type { ShareStateAdmin } from "./share/share_offsets.ts";
 import type { ShardState } from "./shard_state.ts";
 import { type ChangedTopics, TopicDeletions } from "./topic_deletions.ts";
 import { StreamsGroups } from "./streams/streams_groups.ts";
+import type { Logger } from "../../platform/base/logger.ts";
+import { logEvents } from "../../platform/base/events.ts";
+import { expiryEvents } from "./group_events.ts";
 
 /** Groups whose offsets are checked for expiry in one step. */
 const GROUPS_PER_STEP = 20;
@@ -62,11 +65,12 @@ export interface GroupCoordinatorOptions {
   readonly restoringIn?: (shard: GroupShard) => readonly string[];
   /** Reaches the share coordinators. */
   readonly shareState: ShareStateAdmin;
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
 }
 
 export class GroupCoordinator {
   readonly host: Host;
+  readonly logger: Logger;
   /** The KIP-848 consumer groups. */
   readonly consumer: ConsumerGroups;
   readonly share: ShareGroups;
@@ -80,6 +84,7 @@ export class GroupCoordinator {
 
   constructor(options: GroupCoordinatorOptions) {
     this.host = options.host;
+    this.logger = options.logger;
     this.#options = options;
     const { host, config, partitionCount, topics, logger } = options;
     this.#deletions = new TopicDeletions({
@@ -273,8 +278,16 @@ export class GroupCoordinator {
     { mustRebalance }: { readonly mustRebalance: boolean },
   ): void {
     group.beginSessions(shard.now());
-    if (mustRebalance) rebalanceClassic(this, shard, group);
-    else classicTimeout(this, shard, group.groupId);
+    if (mustRebalance) {
+      rebalanceClassic(
+        this,
+        shard,
+        group,
+        group.members.size > this.config["group.max.size"]
+          ? "the group has more members than group.max.size"
+          : "the group returned to the classic protocol",
+      );
+    } else classicTimeout(this, shard, group.groupId);
   }
 
   #compression(): CompressionName {
@@ -294,22 +307,21 @@ export class GroupCoordinator {
   }
 
   async #expire(): Promise<void> {
-    const retentionMs = this.config["offsets.retention.minutes"] * 60_000;
+    const retentionMinutes = this.config["offsets.retention.minutes"];
     const turn = new JobTurn(this.host.clock);
     for (const shard of [...this.#shards.all()]) {
       const { state } = shard;
       try {
         for (const groups of stepsOf(state.groups.values(), GROUPS_PER_STEP)) {
           if (!shard.isActive) break;
-          appendInParts(
-            shard,
-            expireOffsets(
-              state,
-              expiryTimeMs(this.#options.host.clock),
-              retentionMs,
-              groups,
-            ),
+          const tombstones = expireOffsets(
+            state,
+            expiryTimeMs(this.#options.host.clock),
+            retentionMinutes * 60_000,
+            groups,
           );
+          appendInParts(shard, tombstones);
+          logEvents(this.logger, expiryEvents(tombstones, retentionMinutes));
           if (turn.isOver()) await turn.next();
         }
       } catch (error) {

@@ -9,6 +9,8 @@ import type { TransactionShard } from "./transaction_content.ts";
 import { recordOf, type TransactionRecord } from "./transaction_record.ts";
 import { isIdle, type TransactionStates } from "./transaction_state.ts";
 import { NEEDS_PRODUCER_ID, timeOut } from "./transition.ts";
+import type { Logger } from "../../platform/base/logger.ts";
+import { eventFacts } from "../../platform/base/events.ts";
 
 /** Transactional ids that are checked in one step, and expired with one batch. */
 const IDS_PER_STEP = 100;
@@ -19,7 +21,7 @@ interface HousekeepingOptions {
   readonly shards: () => Iterable<TransactionShard>;
   readonly nextProducerId: () => number | Promise<number>;
   readonly marking: EndMarking;
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
 }
 
 export class Housekeeping {
@@ -109,6 +111,12 @@ export class Housekeeping {
     const openMs = nowMs - state.startTimeMs;
     this.#options.logger(
       `The transaction of "${transactionalId}" is aborted: it was open for ${openMs} ms, its producer asked for ${state.timeoutMs} ms`,
+      eventFacts({
+        kind: "transaction-timeout",
+        transactionalId,
+        cause:
+          `the transaction was open for ${openMs} ms, longer than transaction.timeout.ms=${state.timeoutMs}; it is aborted, and its producer is fenced`,
+      }),
     );
     void this.#options.marking.begin(shard, next);
   }

@@ -53,6 +53,7 @@ import {
   prepareFence,
   type Transition,
 } from "./transition.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 
 /** The topic that transactions are kept in. */
 export const TRANSACTIONS_TOPIC = "__transaction_state";
@@ -69,7 +70,7 @@ interface TransactionCoordinatorOptions {
   readonly markers: MarkerWriter;
   /** Whether the partition was deleted from the cluster, so that it needs no marker. */
   readonly isDeleted: (partition: TopicPartition) => boolean;
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
 }
 
 /**

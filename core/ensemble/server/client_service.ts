@@ -39,6 +39,7 @@ import { ServiceCounts } from "./service_counts.ts";
 import { sessionPassword } from "./session_password.ts";
 import { WatchTable } from "../tree/watch_table.ts";
 import { WriterPool } from "./writer_pool.ts";
+import { rejectedConnection } from "../../platform/base/events.ts";
 
 /** Limits on clients; those that may change are read each time. */
 export interface ServiceLimits {
@@ -280,7 +281,9 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
       // Every election and shutdown closes all connections.
       this.#options.logger(
         `Closed ${connection.peer}: ${closeReason}`,
-        this.#replica === null ? INFO : WARN,
+        this.#replica === null
+          ? INFO
+          : rejectedConnection(connection.peer, closeReason),
       );
     }
   }

@@ -16,7 +16,7 @@
 // Until the thread is started and ready, and on hosts without threads, callers use the
 // disk directly.
 
-import { ERROR, INFO, type Logger, WARN } from "../../platform/base/logger.ts";
+import { type Logger, WARN } from "../../platform/base/logger.ts";
 import { MIB } from "../../platform/base/units.ts";
 import {
   type Clock,
@@ -29,6 +29,7 @@ import type { DirectWrites } from "./direct_writes.ts";
 import type { QueuedCall } from "./queued_call.ts";
 import { StallDetector, TICK_MS } from "./stall_detector.ts";
 import { NameChanges } from "./name_changes.ts";
+import { eventFacts } from "../../platform/base/events.ts";
 
 /** How long the main thread waits for a call other than an append. */
 const WAIT_MS = 10;
@@ -405,7 +406,11 @@ export class DirectoryWriter {
       owner.report(
         `Log directory "${this.path}" is stalled: ${waiting}. ` +
           `It rejects writes and gives up its leaderships until that is done. ${advice}`,
-        ERROR,
+        eventFacts({
+          kind: "disk-stalled",
+          cause:
+            `a write to "${this.path}" has waited for ${ageMs} ms, so the directory rejects writes and gives up its leaderships`,
+        }),
       );
       this.#setStalled(true);
     } else if (
@@ -425,7 +430,13 @@ export class DirectoryWriter {
     for (const giveUp of isStalled ? this.#stallWatchers : []) giveUp();
     queueMicrotask(() => {
       if (!isStalled) {
-        owner?.report(`Log directory "${this.path}" responds again`, INFO);
+        owner?.report(
+          `Log directory "${this.path}" responds again`,
+          eventFacts({
+            kind: "disk-recovered",
+            cause: `"${this.path}" responds again`,
+          }),
+        );
       }
       owner?.onStallChanged();
     });

@@ -3,6 +3,7 @@
 import { withSourceModules } from "./source_modules.ts";
 
 import type { AuditEvent } from "./audit_event.ts";
+import type { ClusterEvent } from "./event_kinds.ts";
 
 export type Level = "error" | "warn" | "info" | "debug";
 
@@ -16,6 +17,8 @@ export interface LineFacts {
   readonly isBare?: boolean;
   /** The event that the line reports. It reaches the audit topic at every log level. */
   readonly audit?: AuditEvent;
+  /** The event that the line reports. A broker keeps it at every log level. */
+  readonly event?: ClusterEvent;
 }
 
 /** Diagnostics, one line each; `commands/` decides where they go. */

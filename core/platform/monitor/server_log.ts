@@ -1,6 +1,7 @@
 // A server's log: filters lines by logger and level, and enforces limits that clients
 // cannot break. Text from clients cannot inject lines, and each logger is limited to a
-// number of lines per second. Only audited changes are never left out.
+// number of lines per second. Only audited changes are never left out. The repeats of an
+// event are logged at the debug level.
 
 import type { Level, LineFacts, Logger } from "../base/logger.ts";
 import { SECOND_MS } from "../base/units.ts";
@@ -12,6 +13,10 @@ import {
 import type { Clock } from "../host/host.ts";
 import { isRejection } from "../base/audit.ts";
 import type { AuditEvent } from "../base/audit_event.ts";
+import type { ClusterEvent } from "../base/event_kinds.ts";
+import { boundedEvent } from "../base/events.ts";
+import { eventOfAudit } from "./audit_events.ts";
+import { RepeatedEvents } from "./repeated_events.ts";
 
 /** Per logger and level; excess lines are counted, not written. */
 const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };
@@ -20,6 +25,9 @@ const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };
 export class ServerLog {
   /** Gets every audit event, whatever the log levels. */
   onAudit: ((event: AuditEvent) => void) | null = null;
+  /** Gets every event, whatever the log levels. */
+  onEvent: ((event: ClusterEvent) => void) | null = null;
+  readonly #repeats = new RepeatedEvents();
   readonly #clock: Clock;
   readonly #write: Logger;
   readonly #seconds = new Map<string, { startMs: number; lineCount: number }>();
@@ -75,8 +83,17 @@ export class ServerLog {
   loggerFor(logger: string, level: Level): Logger {
     return (line, own) => {
       const facts = { logger, level, ...own };
-      const { audit } = facts;
+      const { audit, event } = facts;
       if (audit) this.onAudit?.(audit);
+      this.#keepEvent(facts);
+      if (event) {
+        const count = this.#repeats.admit(
+          boundedEvent(event),
+          this.#clock.monotonicMs(),
+        );
+        if (count === 0) facts.level = "debug";
+        if (count > 1) line += ` (${count} times since it was last logged)`;
+      }
       const isChange = audit !== undefined && !isRejection(audit);
       // A change of the levels must not hide its own audit line.
       const changesLevels = isChange && audit.action === "logger.config";
@@ -84,6 +101,15 @@ export class ServerLog {
       if (isChange) this.#write(oneLine(line), facts);
       else this.#bounded(line, facts);
     };
+  }
+
+  #keepEvent({ audit, event }: LineFacts): void {
+    if (this.onEvent === null) return;
+    // A failed login may have two lines, but always has one audit event.
+    const kept = audit
+      ? eventOfAudit(audit)
+      : event?.kind !== "login-failed" && event;
+    if (kept) this.onEvent(kept);
   }
 
   #bounded(

@@ -19,6 +19,7 @@ import {
 } from "./server_connection.ts";
 import { ConnectionTurns } from "./connection_turns.ts";
 import { INFO, type Logger } from "../base/logger.ts";
+import { rejectedConnection } from "../base/events.ts";
 
 /** The limits of one listener, in addition to the server-wide limits. */
 export interface ListenerLimits {
@@ -369,7 +370,10 @@ export class RpcServer {
 
   #reject(peer: string, reason: string): void {
     this.#options.counts.connectionsRejected++;
-    this.#options.logger(`Refused ${peer}: ${reason}`);
+    this.#options.logger(
+      `Refused ${peer}: ${reason}`,
+      rejectedConnection(peer, reason),
+    );
   }
 
   #count({ listenerName }: ServerConnection, what: "opened" | "closed"): void {
@@ -438,7 +442,11 @@ export class RpcServer {
     } else if (connection.closeReason !== null && !this.#isClosing) {
       this.#options.logger(
         `Closed ${connection.peer}: ${connection.closeReason}`,
-        connection.isCloseRoutine ? INFO : undefined,
+        connection.isCloseRoutine ? INFO : rejectedConnection(
+          connection.peer,
+          connection.closeReason,
+          connection.hasFailedLogin ? "login-failed" : "connection-rejected",
+        ),
       );
     }
     if (this.#connections.size === 0) this.#wakeClose?.();

@@ -67,6 +67,7 @@ export class ServerConnection {
   exceededLimit: string | null = null;
   /** Whether `closeReason` is routine, and so is not logged as a warning. */
   isCloseRoutine = false;
+  hasFailedLogin = false;
   readonly id: number;
   readonly peer: string;
   readonly peerHost: string;

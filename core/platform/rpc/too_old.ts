@@ -58,6 +58,8 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   StreamsGroupDescribe: "describe streams groups",
   InjectFault: "inject faults",
   DescribeConnections: "list its connections",
+  DescribeEvents: "keep events",
+  DescribeLoadHistory: "keep a history of its load",
   CompactPartitions: "compact partitions on demand",
   DescribeCompaction: "describe the state of compaction",
   DescribeReplicaLogs: "describe the logs of its replicas",

@@ -37,6 +37,7 @@ import {
   type LinkReport,
   type LossCount,
 } from "./link_monitor.ts";
+import { eventFacts } from "../../platform/base/events.ts";
 
 export const PEER_HEARTBEAT = exchange(
   peerHeartbeatRequest,
@@ -389,7 +390,14 @@ export class PeerHeartbeats {
       `Broker ${brokerId} has not responded for ${
         timeoutMs() * factor
       } ms (controller.fast.failover.timeout.ms); it loses its leaderships and leaves the ISRs`,
-      WARN,
+      eventFacts({
+        kind: "broker-unreachable",
+        brokerId,
+        cause:
+          `it did not respond to broker ${this.#options.cluster.brokerId} for ${
+            timeoutMs() * factor
+          } ms`,
+      }),
     );
     onSilent(brokerId, peer.epoch);
   }
@@ -454,7 +462,14 @@ export class PeerHeartbeats {
     const { clock, onReturned, logger } = this.#options;
     peer.isSilent = false;
     peer.falseAlarmsMs.push(clock.monotonicMs());
-    logger(`Broker ${brokerId} responds again`, INFO);
+    logger(
+      `Broker ${brokerId} responds again`,
+      eventFacts({
+        kind: "broker-reachable",
+        brokerId,
+        cause: `it responds to broker ${this.#options.cluster.brokerId} again`,
+      }),
+    );
     onReturned(brokerId);
   }
 }

@@ -483,6 +483,14 @@ import {
   listDataLossesRequest,
   listDataLossesResponse,
 } from "../../platform/wire/kafka/messages/data_losses.ts";
+import {
+  describeEventsRequest,
+  describeEventsResponse,
+} from "../../platform/wire/kafka/messages/describe_events.ts";
+import {
+  describeLoadHistoryRequest,
+  describeLoadHistoryResponse,
+} from "../../platform/wire/kafka/messages/describe_load_history.ts";
 
 /** One API with its messages. */
 export interface Api {
@@ -1017,6 +1025,16 @@ const messages: readonly {
     name: "DescribeConnections",
     request: describeConnectionsRequest,
     response: describeConnectionsResponse,
+  },
+  {
+    name: "DescribeEvents",
+    request: describeEventsRequest,
+    response: describeEventsResponse,
+  },
+  {
+    name: "DescribeLoadHistory",
+    request: describeLoadHistoryRequest,
+    response: describeLoadHistoryResponse,
   },
   {
     name: "PauseCommits",

@@ -22,6 +22,7 @@ import { producerCheck } from "./producer_check.ts";
 import { throttleCheck } from "./throttle_check.ts";
 import { clientCheck } from "./client_check.ts";
 import { idleBrokersCheck } from "./broker_check.ts";
+import { eventChecks } from "./event_checks.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
@@ -45,4 +46,5 @@ export const CHECKS: readonly Check[] = [
   ...coordinatorChecks,
   voterCheck,
   idleBrokersCheck,
+  ...eventChecks,
 ];

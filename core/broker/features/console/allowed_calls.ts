@@ -31,6 +31,11 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
 >([
   ["cluster health", {}],
   ["cluster info", {}],
+  ["cluster events", {
+    values: ["since", "until", "topic", "group", "client", "kind"],
+  }],
+  ["broker history", { values: ["since"] }],
+  ["client list", { switches: ["top"] }],
   ["broker list", { switches: ["all"] }],
   ["topic list", {
     switches: ["usage", "internal", "deleted"],

@@ -29,11 +29,7 @@ import {
   commandLine,
 } from "../../../platform/base/command_call.ts";
 import type { SessionInfo } from "./call.ts";
-import {
-  addressOf,
-  type HttpUsers,
-  loginNeeded,
-} from "../../auth/http_users.ts";
+import { type HttpUsers, loginNeeded } from "../../auth/http_users.ts";
 import { Runner } from "./runner.ts";
 import {
   jobOf,
@@ -43,6 +39,7 @@ import {
   wayInOf,
 } from "./way_in.ts";
 import { logAudit } from "../../../platform/base/audit.ts";
+import { hostOf } from "../../../platform/base/peer_host.ts";
 
 /** What the console needs of the program that it is part of. */
 export interface ConsoleProgram {
@@ -158,7 +155,7 @@ export class ConsoleRoutes {
       // The command's own requests come from the broker's address.
       logAudit(this.#options.logger, {
         principal: `User:${visitor.user?.name ?? "ANONYMOUS"}`,
-        address: addressOf(request.peer),
+        address: hostOf(request.peer),
         client: "kq-console",
         action: "console.run",
         resource: call.args?.[0] ?? "",

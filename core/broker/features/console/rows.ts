@@ -59,3 +59,37 @@ export type TopicUsage = Traffic & {
   readonly underReplicatedCount: number;
   readonly unavailableCount: number;
 };
+
+/** A row of `kq cluster events`. */
+export type EventRecord = {
+  /** In ISO 8601: the first time, and the last of its repeats. */
+  readonly time: string;
+  readonly lastTime: string;
+  readonly kind: string;
+  /** `subject` and `client` summarize the fields after `cause`. */
+  readonly subject: string;
+  readonly client: string | null;
+  readonly count: number;
+  readonly cause: string;
+  readonly topic: string | null;
+  /** As `topic:partition`. */
+  readonly partitions: readonly string[];
+  readonly group: string | null;
+  readonly transactionalId: string | null;
+  readonly clientId: string | null;
+  readonly principal: string | null;
+  readonly host: string | null;
+  /** The broker concerned. */
+  readonly broker: number;
+  readonly reportedBy: number;
+};
+
+/** A row of `kq broker history`. */
+export type LoadRow = {
+  /** The end of the minute, in ISO 8601. */
+  readonly time: string;
+  readonly broker: number;
+  readonly bytesInPerSecond: number;
+  readonly bytesOutPerSecond: number;
+  readonly recordsInPerSecond: number;
+};

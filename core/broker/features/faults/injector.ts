@@ -216,7 +216,8 @@ function rebalanceOf(
   const shard = groups.shardOf(groupId);
   const group = shard.state.groups.get(groupId);
   if (group instanceof ClassicGroup && !group.isEmpty) {
-    return () => rebalanceClassic(groups, shard, group);
+    return () =>
+      rebalanceClassic(groups, shard, group, "kq fault rebalance requested it");
   }
   if (group instanceof ReconcilingGroup && !group.isEmpty) {
     const members = [...group.members.keys()]

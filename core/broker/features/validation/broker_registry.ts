@@ -2,7 +2,7 @@
 // record validation. This part runs on the main thread; registry_service.ts has the rest.
 
 import type { HttpListener } from "../../../platform/config/broker/http_listeners.ts";
-import { addressOf, type HttpUsers } from "../../auth/http_users.ts";
+import type { HttpUsers } from "../../auth/http_users.ts";
 import { wayInOf } from "../console/way_in.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import type {
@@ -51,6 +51,7 @@ import type { RecordsToReview } from "../../append/admission.ts";
 import { waysIn } from "../console/broker_listeners.ts";
 import { parseHttpUrls } from "../../../platform/base/http_urls.ts";
 import { registryUser } from "./registry_access.ts";
+import { hostOf } from "../../../platform/base/peer_host.ts";
 
 interface OpenRequest {
   readonly exchange: HttpExchange;
@@ -168,7 +169,7 @@ export class BrokerRegistry {
       );
     }
     const principal = `User:${user?.name ?? "ANONYMOUS"}`;
-    return registryUser(this.served.broker, principal, addressOf(peer));
+    return registryUser(this.served.broker, principal, hostOf(peer));
   }
 
   close(): void {

@@ -78,6 +78,7 @@ export function joinGroup(
       protocols: request.protocols,
     },
     newMemberId: `${groupInstanceId ?? clientId}-${newUuid(coordinator)}`,
+    reason: request.reason,
     needsKnownId: caller.apiVersion >= MEMBER_ID_SINCE,
     canSkipAssignment: caller.apiVersion >= SKIP_ASSIGNMENT_SINCE,
     reply: (response: JoinResponse) =>
@@ -161,10 +162,12 @@ export function heartbeatGroup(
 }
 
 /** A member that leaves, as the request names it. */
-type Leaving = Pick<
-  LeaveGroupRequest["members"][number],
-  "memberId" | "groupInstanceId"
->;
+type Leaving =
+  & Pick<
+    LeaveGroupRequest["members"][number],
+    "memberId" | "groupInstanceId"
+  >
+  & { readonly reason?: string | null };
 
 /**
  * Removes members; returns the error code of each, in order.

@@ -20,6 +20,12 @@ import {
 } from "./classic_member.ts";
 import { completeIfAllJoined, joined, rebalance } from "./rebalance.ts";
 import type { Step } from "./step.ts";
+import {
+  joinEvent,
+  rebalanceEvent,
+  replacementEvent,
+  withReason,
+} from "../group_events.ts";
 
 /** How long a member without an id may wait; it cannot send heartbeats. */
 const NEW_MEMBER_TIMEOUT_MS = 5 * 60_000;
@@ -33,6 +39,7 @@ interface JoinEvent {
   readonly needsKnownId: boolean;
   /** A returning leader may be told to skip the assignment. */
   readonly canSkipAssignment: boolean;
+  readonly reason?: string | null;
   readonly reply: JoinReply;
 }
 
@@ -131,7 +138,7 @@ function joinKnown(group: ClassicGroup, event: JoinEvent, step: Step): void {
 function admit(
   group: ClassicGroup,
   memberId: string,
-  { member, reply }: JoinEvent,
+  { member, reason, reply }: JoinEvent,
   step: Step,
 ): void {
   const admitted = new ClassicMember({ ...member, memberId });
@@ -140,8 +147,9 @@ function admit(
   if (group.initialDelay !== null && group.generation === 0) {
     group.hasNewMember = true;
   }
+  const joining = joinEvent(group, member, reason);
   group.add(admitted, reply);
-  rebalance(group, step);
+  rebalance(group, step, joining);
 }
 
 /** Handles the rejoin of an existing member. */
@@ -151,8 +159,15 @@ function rejoin(
   event: JoinEvent,
   step: Step,
 ): void {
+  const cause = known.matches(event.member.protocols)
+    ? "the group's leader rejoined, as it does when partitions are added"
+    : "the member rejoined with another subscription or other owned partitions";
   update(known, event);
-  rebalance(group, step);
+  rebalance(
+    group,
+    step,
+    rebalanceEvent(group, withReason(cause, event.reason), event.member),
+  );
 }
 
 function update(known: ClassicMember, { member, reply }: JoinEvent): void {
@@ -183,13 +198,24 @@ function replaceStatic(
   known.completeJoin(rejectedJoin(ErrorCode.FENCED_INSTANCE_ID, oldId));
   known.completeSync(rejectedSync(ErrorCode.FENCED_INSTANCE_ID));
   group.renameMember(known, newMemberId);
+  step.events.push(
+    replacementEvent(group, known.groupInstanceId!, event.member),
+  );
   update(known, event);
   group.renew(known, step.now);
   if (group.state === "PreparingRebalance") return;
   if (
     group.state !== "Stable" || group.electProtocol() !== group.protocolName
   ) {
-    rebalance(group, step);
+    rebalance(
+      group,
+      step,
+      rebalanceEvent(
+        group,
+        "a static member restarted during a rebalance, or with another assignor",
+        event.member,
+      ),
+    );
     return;
   }
   known.awaitingJoin = null;

@@ -10,6 +10,15 @@ import {
   removeMember,
 } from "./rebalance.ts";
 import type { Step } from "./step.ts";
+import {
+  leaveCause,
+  rebalanceEvent,
+  rebalanceTimeoutCause,
+  removalEvents,
+  REMOVED_BY_ADMIN,
+  sessionTimeoutCause,
+  withReason,
+} from "../group_events.ts";
 
 interface HeartbeatEvent {
   readonly memberId: string;
@@ -37,6 +46,7 @@ export function heartbeat(
 }
 
 interface LeaveEvent {
+  readonly reason?: string | null;
   /** `""` if an administrator names a static member only by its instance id. */
   readonly memberId: string;
   readonly groupInstanceId: string | null;
@@ -45,7 +55,7 @@ interface LeaveEvent {
 /** Removes one member; returns its error code. */
 export function leave(
   group: ClassicGroup,
-  { memberId, groupInstanceId }: LeaveEvent,
+  { memberId, groupInstanceId, reason }: LeaveEvent,
   step: Step,
 ): number {
   if (memberId === "") {
@@ -53,7 +63,12 @@ export function leave(
       ? undefined
       : group.staticMembers.get(groupInstanceId);
     if (current === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    removeMember(group, group.members.get(current)!, step);
+    removeMember(
+      group,
+      group.members.get(current)!,
+      step,
+      withReason(REMOVED_BY_ADMIN, reason),
+    );
     return ErrorCode.NONE;
   }
   if (group.pendingMembers.delete(memberId)) {
@@ -62,7 +77,7 @@ export function leave(
   }
   const errorCode = group.checkMember(memberId, groupInstanceId);
   if (errorCode !== ErrorCode.NONE) return errorCode;
-  removeMember(group, group.members.get(memberId)!, step);
+  removeMember(group, group.members.get(memberId)!, step, leaveCause(reason));
   return ErrorCode.NONE;
 }
 
@@ -75,7 +90,15 @@ export function expire(group: ClassicGroup, step: Step): void {
     if (group.state === "PreparingRebalance") completeIfAllJoined(group, step);
   }
   for (const member of [...group.members.values()]) {
-    if (member.dueMs <= monotonicMs) removeMember(group, member, step);
+    if (member.dueMs > monotonicMs) continue;
+    removeMember(
+      group,
+      member,
+      step,
+      member.isNew
+        ? "the new member waited too long for the other members to rejoin"
+        : sessionTimeoutCause(member.sessionTimeoutMs),
+    );
   }
   if (group.syncDeadlineMs <= monotonicMs) endSyncing(group, step);
   if (group.joinDeadlineMs <= monotonicMs) joiningIsDue(group, step);
@@ -87,6 +110,17 @@ function endSyncing(group: ClassicGroup, step: Step): void {
   const missing = [...group.pendingSyncs];
   group.pendingSyncs.clear();
   if (missing.length === 0) return;
+  const cause = rebalanceTimeoutCause(
+    "send SyncGroup",
+    group.rebalanceTimeoutMs,
+  );
+  for (const event of removalEvents(group, missing, () => cause)) {
+    step.events.push({ ...event, kind: "member-removed" });
+  }
   for (const memberId of missing) group.remove(memberId);
-  rebalance(group, step);
+  rebalance(
+    group,
+    step,
+    rebalanceEvent(group, "members did not complete the previous rebalance"),
+  );
 }

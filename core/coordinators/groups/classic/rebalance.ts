@@ -15,11 +15,24 @@ import {
 import type { ClassicMember, JoinResponse } from "./classic_member.ts";
 import type { Step } from "./step.ts";
 import { assert } from "../../../platform/base/assert.ts";
+import type { ClusterEvent } from "../../../platform/base/event_kinds.ts";
+import { rebalanceTimeoutCause, removalEvent } from "../group_events.ts";
 
-/** After a change: starts the join phase, or checks whether the current one is complete. */
-export function rebalance(group: ClassicGroup, step: Step): void {
+/**
+ * After a change: starts the join phase, or checks whether the current one is complete.
+ *
+ * @param event Reported if this starts a rebalance.
+ */
+export function rebalance(
+  group: ClassicGroup,
+  step: Step,
+  event: ClusterEvent,
+): void {
   if (group.state === "PreparingRebalance") completeIfAllJoined(group, step);
-  else if (group.state !== "Dead") beginJoining(group, step);
+  else if (group.state !== "Dead") {
+    step.events.push(event);
+    beginJoining(group, step);
+  }
 }
 
 /** Makes all members rejoin. */
@@ -71,8 +84,13 @@ export function joiningIsDue(group: ClassicGroup, step: Step): void {
 function completeJoining(group: ClassicGroup, step: Step): void {
   group.initialDelay = null;
   group.joinDeadlineMs = Infinity;
+  const cause = rebalanceTimeoutCause("rejoin", group.rebalanceTimeoutMs);
   for (const member of [...group.members.values()]) {
     if (member.awaitingJoin === null && !member.isStatic) {
+      step.events.push({
+        ...removalEvent(group, member, cause),
+        kind: "member-removed",
+      });
       group.remove(member.memberId);
     }
   }
@@ -173,10 +191,15 @@ export function removeMember(
   group: ClassicGroup,
   member: ClassicMember,
   step: Step,
+  cause: string,
 ): void {
+  const event = removalEvent(group, member, cause);
+  if (group.state === "PreparingRebalance") {
+    step.events.push({ ...event, kind: "member-removed" });
+  }
   // A new member may still be waiting; after this error it rejoins.
   member.completeJoin(rejectedJoin(ErrorCode.UNKNOWN_MEMBER_ID, ""));
   member.completeSync(rejectedSync(ErrorCode.UNKNOWN_MEMBER_ID));
   group.remove(member.memberId);
-  if (group.state !== "Empty") rebalance(group, step);
+  if (group.state !== "Empty") rebalance(group, step, event);
 }

@@ -2,6 +2,7 @@
 
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import type { Now } from "../../shards/shard_content.ts";
+import type { ClusterEvent } from "../../../platform/base/event_kinds.ts";
 
 /** Records to store, and the group's continuation. */
 interface Write {
@@ -20,6 +21,7 @@ export class Step {
   readonly now: Now;
   readonly settings: ClassicSettings;
   readonly writes: Write[] = [];
+  readonly events: ClusterEvent[] = [];
 
   constructor(now: Now, settings: ClassicSettings) {
     this.now = now;

@@ -3,7 +3,7 @@
 // Source: observed on Kafka 3.9; KIP-559 (protocol type and name in the request).
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
-import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import { errorByCode, ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { type ClassicGroup, rejectedSync } from "./classic_group.ts";
 import type {
   ClassicMember,
@@ -12,6 +12,7 @@ import type {
 } from "./classic_member.ts";
 import { rebalance, rejectSyncs } from "./rebalance.ts";
 import type { Step } from "./step.ts";
+import { rebalanceEvent } from "../group_events.ts";
 
 interface SyncEvent {
   readonly memberId: string;
@@ -75,7 +76,14 @@ function takeAssignment(
   step.write([record], (errorCode) => {
     if (errorCode !== ErrorCode.NONE) {
       rejectSyncs(group, errorCode, step);
-      rebalance(group, step);
+      rebalance(
+        group,
+        step,
+        rebalanceEvent(
+          group,
+          `the assignment could not be stored (${errorByCode(errorCode).name})`,
+        ),
+      );
       return;
     }
     for (const member of group.members.values()) {

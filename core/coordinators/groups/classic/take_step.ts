@@ -8,11 +8,15 @@ import { ClassicGroup } from "./classic_group.ts";
 import { expire } from "./membership.ts";
 import { rebalance } from "./rebalance.ts";
 import { Step } from "./step.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
+import { logEvents } from "../../../platform/base/events.ts";
+import { rebalanceEvent } from "../group_events.ts";
 
 /** The rules that apply to groups. */
 interface StepRules {
   /** The current configuration. */
   readonly config: BrokerConfig;
+  readonly logger: Logger;
 }
 
 /**
@@ -35,8 +39,14 @@ export function rebalanceClassic(
   rules: StepRules,
   shard: GroupShard,
   group: ClassicGroup,
+  cause: string,
 ): void {
-  takeStep(rules, shard, group, (step) => rebalance(group, step));
+  takeStep(
+    rules,
+    shard,
+    group,
+    (step) => rebalance(group, step, rebalanceEvent(group, cause)),
+  );
 }
 
 /** Runs one step of a group, and its follow-up actions. */
@@ -56,6 +66,7 @@ export function takeStep(
   for (const { records, then } of step.writes) {
     then(stored(shard, records));
   }
+  logEvents(rules.logger, step.events);
   shard.state.reindex(group.groupId);
   shard.timers.ensure(
     group.groupId,

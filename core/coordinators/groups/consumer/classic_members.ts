@@ -34,6 +34,13 @@ import { downgradeRecords } from "./migrate.ts";
 import { assert } from "../../../platform/base/assert.ts";
 import { findLeavers } from "../reconciliation/admit_member.ts";
 import type { ConsumerMember } from "./consumer_member.ts";
+import { logEvents } from "../../../platform/base/events.ts";
+import {
+  heartbeatEvents,
+  leaveCause,
+  removalEvents,
+  REMOVED_BY_ADMIN,
+} from "../group_events.ts";
 
 /** First version of JoinGroup in which a new member gets its id and joins again. */
 const MEMBER_ID_SINCE = 4;
@@ -96,7 +103,9 @@ export class ClassicMembers {
     const { targetEpoch } = group;
     const isKnownInstance = member.instanceId !== null &&
       group.staticMember(member.instanceId) !== null;
+    const events = heartbeatEvents(group, { records, member });
     shard.append(records);
+    logEvents(settings.logger, events);
     group.checkedTopics = rules.view.topics;
     // It must send SyncGroup in time.
     this.#watch.noteActivity(shard, group, member, {
@@ -226,11 +235,24 @@ export class ClassicMembers {
     leaving: readonly {
       readonly memberId: string;
       readonly groupInstanceId: string | null;
+      readonly reason?: string | null;
     }[],
   ): number[] {
     const { memberIds, errorCodes } = findLeavers(group, leaving);
     if (memberIds.size > 0) {
+      const reasons = new Map(
+        leaving.map(({ memberId, reason }) => [memberId, reason]),
+      );
+      const events = removalEvents(
+        group,
+        memberIds,
+        ({ memberId }) =>
+          reasons.has(memberId)
+            ? leaveCause(reasons.get(memberId))
+            : REMOVED_BY_ADMIN,
+      );
       shard.append(removal(this.#settings, group, memberIds, shard.now()));
+      logEvents(this.#settings.logger, events);
       removed(this.#settings, shard, group.groupId);
     }
     return errorCodes;

@@ -30,6 +30,9 @@ import { SessionWatch } from "../reconciliation/session_watch.ts";
 import { expireCheckedTopics, notePatternAccess } from "./pattern_access.ts";
 import { groupMetadataRecord, targetEpochRecord } from "./consumer_records.ts";
 import type { ConsumerMember } from "./consumer_member.ts";
+import type { ClusterEvent } from "../../../platform/base/event_kinds.ts";
+import { logEvents } from "../../../platform/base/events.ts";
+import { heartbeatEvents, leaveCause, removalEvents } from "../group_events.ts";
 
 interface GroupToJoin {
   readonly group: ConsumerGroup;
@@ -86,6 +89,7 @@ export class ConsumerGroups {
       : request;
     const before = shard.state.groups.get(groupId);
     let decision: HeartbeatDecision | null = null;
+    let events: ClusterEvent[] = [];
     const response = shard.run((state, { monotonicMs }) => {
       const { group, records } = this.#groupToJoin(state, named);
       notePatternAccess(group, named.memberId, mayDescribe);
@@ -98,6 +102,7 @@ export class ConsumerGroups {
         rules,
         sender: { clientId: clientId ?? "", clientHost },
       });
+      events = heartbeatEvents(group, decision);
       return {
         records: [...records, ...decision.records],
         response: decision.response,
@@ -114,6 +119,7 @@ export class ConsumerGroups {
       }
       group.checkedTopics = rules.view.topics;
       this.#watch.noteHeartbeat(shard, group, decision!);
+      logEvents(settings.logger, events);
     }
     return response;
   }
@@ -136,9 +142,13 @@ export class ConsumerGroups {
     request: ConsumerGroupHeartbeatRequest,
   ): ConsumerGroupHeartbeatResponse | Promise<ConsumerGroupHeartbeatResponse> {
     const { groupId, memberId, memberEpoch } = request;
+    let events: ClusterEvent[] = [];
     const response = shard.run((state, now) => {
       const group = knownGroup(state, groupId);
       const leaving = decideLeave(group, request);
+      if (leaving.kind === "gone") {
+        events = removalEvents(group, [memberId], () => leaveCause());
+      }
       return {
         records: leaving.kind === "away"
           ? leaving.records
@@ -163,6 +173,7 @@ export class ConsumerGroups {
       const activity = { rebalanceTimeout: "cancel" } as const;
       this.#watch.noteActivity(shard, group as ConsumerGroup, member, activity);
     }
+    logEvents(this.#settings.logger, events);
     removed(this.#settings, shard, groupId);
     return response;
   }

@@ -8,6 +8,7 @@ import type { ClassicGroup } from "../classic/classic_group.ts";
 import type { GroupShard } from "../group_content.ts";
 import type { ConsumerRules } from "./settle.ts";
 import type { TopicsView } from "./topics_view.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
 
 export interface ConsumerSettings {
   readonly host: Host;
@@ -28,7 +29,7 @@ export interface ConsumerSettings {
     group: ClassicGroup,
     options: { readonly mustRebalance: boolean },
   ) => void;
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
 }
 
 /** The current rules for decisions. */

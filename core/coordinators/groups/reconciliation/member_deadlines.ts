@@ -25,6 +25,10 @@ export class MemberDeadlines {
     return (this.#byMember.get(memberId)?.rebalanceMs ?? Infinity) < Infinity;
   }
 
+  hasSessionExpired(memberId: string, nowMs: number): boolean {
+    return (this.#byMember.get(memberId)?.sessionMs ?? Infinity) <= nowMs;
+  }
+
   forget(memberId: string): void {
     this.#byMember.delete(memberId);
   }

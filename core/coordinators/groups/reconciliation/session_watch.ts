@@ -7,6 +7,12 @@ import { type Member, MemberState } from "./member.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 import type { ReconcilingGroup } from "./reconciling_group.ts";
 import type { Logger } from "../../../platform/base/logger.ts";
+import { logEvents } from "../../../platform/base/events.ts";
+import {
+  rebalanceTimeoutCause,
+  removalEvents,
+  sessionTimeoutCause,
+} from "../group_events.ts";
 
 /** What depends on the type of group. */
 interface WatchOptions<G, M> {
@@ -125,8 +131,25 @@ export class SessionWatch<M extends Member, G extends ReconcilingGroup<M>> {
     group: G,
     overdue: ReadonlySet<string>,
   ): void {
+    const events = removalEvents<M>(
+      group,
+      overdue,
+      (member) =>
+        group.deadlines.hasSessionExpired(
+            member.memberId,
+            shard.now().monotonicMs,
+          )
+          ? sessionTimeoutCause(
+            this.#options.sessionTimeoutMs(group.groupId, member),
+          )
+          : rebalanceTimeoutCause(
+            group.isClassic(member) ? "rejoin" : "release its partitions",
+            member.rebalanceTimeoutMs,
+          ),
+    );
     try {
       this.#options.remove(shard, group, overdue);
+      logEvents(this.#options.logger, events);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       this.#options.logger(

@@ -20,6 +20,8 @@ import {
   NO_ASSIGNMENT_TIMESTAMP,
   remainingIntervalMs,
 } from "../assignment_interval.ts";
+import type { ClusterEvent } from "../../../platform/base/event_kinds.ts";
+import { joinEvent, rebalanceEvent, RESUBSCRIBED } from "../group_events.ts";
 
 export const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
@@ -106,6 +108,21 @@ export function admitMember(
   return isSame(member.subscribedTopicNames, old?.subscribedTopicNames)
     ? [record]
     : [record, group.nextEpoch()];
+}
+
+/** The events of the records that `admitMember` has returned, before they are applied. */
+export function admissionEvents(
+  group: ShareGroup,
+  [record, nextEpoch]: readonly CoordinatorRecord[],
+): ClusterEvent[] {
+  if (nextEpoch === undefined || record.kind !== "shareGroupMemberMetadata") {
+    return [];
+  }
+  return [
+    group.members.has(record.key.memberId)
+      ? rebalanceEvent(group, RESUBSCRIBED, record.value!)
+      : joinEvent(group, record.value!),
+  ];
 }
 
 export function removeMembers(

@@ -19,6 +19,7 @@ import type { Caller } from "../caller.ts";
 import type { TopicsView } from "../consumer/topics_view.ts";
 import type { GroupShard } from "../group_content.ts";
 import {
+  admissionEvents,
   admitMember,
   assignmentWaitMs,
   checkShareHeartbeat,
@@ -51,6 +52,16 @@ import {
   uninitializedPartitions,
 } from "./state_partitions.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
+import { logEvent, logEvents } from "../../../platform/base/events.ts";
+import {
+  leaveCause,
+  rebalanceEvent,
+  removalEvent,
+  removalEvents,
+  sessionTimeoutCause,
+  TOPICS_CHANGED,
+} from "../group_events.ts";
 
 interface ShareGroupsOptions {
   readonly clock: Clock;
@@ -60,7 +71,7 @@ interface ShareGroupsOptions {
   /** @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS… */
   readonly shardOf: (groupId: string) => GroupShard;
   readonly admin: ShareStateAdmin;
-  readonly logger: (line: string) => void;
+  readonly logger: Logger;
 }
 
 /** How long a heartbeat waits for new partitions, so that its response can assign them. */
@@ -103,19 +114,25 @@ export class ShareGroups {
       ? groupOrNew(shard, groupId)
       : knownGroup(shard, groupId);
     if (memberEpoch === LEAVE_EPOCH) {
-      knownMember(known, memberId);
+      const event = removalEvent(
+        known,
+        knownMember(known, memberId),
+        leaveCause(),
+      );
       await store(shard, removeMembers(known, [memberId]));
+      logEvent(this.#options.logger, event);
       return responseOf(memberId, LEAVE_EPOCH, 0);
     }
     checkNotBeingAltered(known);
-    shard.append(
-      admitMember(
-        known,
-        request,
-        caller,
-        this.#options.config()["group.share.max.size"],
-      ),
+    const records = admitMember(
+      known,
+      request,
+      caller,
+      this.#options.config()["group.share.max.size"],
     );
+    const events = admissionEvents(known, records);
+    shard.append(records);
+    logEvents(this.#options.logger, events);
     const group = knownGroup(shard, groupId);
     this.#renewSession(shard, group, memberId);
     const initializing = this.#initialize(shard, group);
@@ -269,7 +286,13 @@ export class ShareGroups {
     const intervalMs = config["share.assignment.interval.ms"];
     const { wallMs } = shard.now();
     const before = group.assignments.get(memberId);
-    shard.append(updateTopics(group, view, intervalMs));
+    const wasAssigned = group.metadataHash !== 0 && before !== undefined &&
+      request.subscribedTopicNames === null;
+    const topicRecords = updateTopics(group, view, intervalMs);
+    shard.append(topicRecords);
+    if (wasAssigned && topicRecords.length > 0) {
+      logEvent(this.#options.logger, rebalanceEvent(group, TOPICS_CHANGED));
+    }
     shard.append(updateTarget(group, view, intervalMs, wallMs));
     shard.append(reconcileMember(group, memberId, view));
     const { memberEpoch, assignedPartitions } = group.assignments.get(
@@ -313,8 +336,16 @@ export class ShareGroups {
     const { monotonicMs } = shard.now();
     const overdue = group.deadlines.overdue(monotonicMs);
     if (overdue.length === 0) return;
+    const timeoutMs =
+      this.#options.groupConfig(group.groupId)["share.session.timeout.ms"];
+    const events = removalEvents(
+      group,
+      overdue,
+      () => sessionTimeoutCause(timeoutMs),
+    );
     try {
       shard.append(removeMembers(group, overdue));
+      logEvents(this.#options.logger, events);
     } catch (error) {
       this.#report(
         shard,

@@ -27,6 +27,13 @@ import { StreamsGroup } from "./streams_group.ts";
 import type { StreamsMember } from "./streams_member.ts";
 import { currentRecord } from "./streams_records.ts";
 import type { InternalTopic } from "./topology.ts";
+import { logEvents } from "../../../platform/base/events.ts";
+import {
+  heartbeatEvents,
+  leaveCause,
+  removalEvents,
+  REMOVED_BY_ADMIN,
+} from "../group_events.ts";
 
 type StreamsSettings = Omit<ConsumerSettings, "host" | "beginClassic">;
 
@@ -91,8 +98,21 @@ export class StreamsGroups {
     leaving: Parameters<typeof findLeavers>[1],
   ): number[] {
     const { memberIds, errorCodes } = findLeavers(group, leaving);
-    if (memberIds.size > 0) shard.append(decideRemoval(group, memberIds));
+    if (memberIds.size > 0) {
+      this.#remove(shard, group, memberIds, REMOVED_BY_ADMIN);
+    }
     return errorCodes;
+  }
+
+  #remove(
+    shard: GroupShard,
+    group: StreamsGroup,
+    memberIds: ReadonlySet<string>,
+    cause: string,
+  ): void {
+    const events = removalEvents(group, memberIds, () => cause);
+    shard.append(decideRemoval(group, memberIds));
+    logEvents(this.#settings.logger, events);
   }
 
   #joinOrRenew(
@@ -115,12 +135,13 @@ export class StreamsGroups {
       : null;
     const isNew = request.memberEpoch === JOINING_EPOCH &&
       (before === undefined || emptyClassic !== null);
-    const decision = decideHeartbeat(
-      isNew ? new StreamsGroup(groupId) : knownGroup(shard, groupId),
-      request,
-      context,
-    );
+    const current = isNew
+      ? new StreamsGroup(groupId)
+      : knownGroup(shard, groupId);
+    const decision = decideHeartbeat(current, request, context);
+    const events = heartbeatEvents(current, decision);
     shard.append([...emptyClassic?.tombstones() ?? [], ...decision.records]);
+    logEvents(this.#settings.logger, events);
     if (emptyClassic !== null) evictMembers(emptyClassic);
     const group = knownGroup(shard, groupId);
     group.configured = decision.configured;
@@ -151,7 +172,7 @@ export class StreamsGroups {
       this.#watch.noteActivity(shard, group, member, {
         rebalanceTimeout: "cancel",
       });
-    } else shard.append(decideRemoval(group, new Set([memberId])));
+    } else this.#remove(shard, group, new Set([memberId]), leaveCause());
     return {
       response: { ...BLANK_RESPONSE, memberId, memberEpoch },
       missingTopics: [],

@@ -2,7 +2,8 @@
 
 import type { ClientNet, Net } from "../../host/host.ts";
 import type { TlsClient, TlsListening, TlsServer } from "../../host/tls/tls.ts";
-import { type Logger, WARN } from "../../base/logger.ts";
+import type { Logger } from "../../base/logger.ts";
+import { rejectedConnection } from "../../base/events.ts";
 
 /** The maximum of concurrent handshakes: each holds about 60 kB, and any peer can start one. */
 const HANDSHAKES_MAX = 250;
@@ -22,7 +23,7 @@ export function tlsListening(
 ): TlsListening {
   let handshakes = 0;
   const rejected = (peer: string, reason: string) =>
-    logger(`Refused ${peer}: ${reason}`, WARN);
+    logger(`Refused ${peer}: ${reason}`, rejectedConnection(peer, reason));
   return {
     server,
     allowsPlain,

@@ -658,6 +658,18 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
+  DescribeEvents: {
+    key: 15032,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
+  DescribeLoadHistory: {
+    key: 15033,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
   PauseCommits: {
     key: 15040,
     flexibleSince: 0,

@@ -205,6 +205,8 @@ export const CASES: readonly CommandCase[] = [
     ],
   },
   { line: "client list --sample 10ms", varies: STATE },
+  { line: "cluster events", varies: STATE },
+  { line: "broker history", varies: STATE },
   { line: "broker list", varies: STATE },
   { line: "broker reload 3" },
   { line: "broker drain 3 --dry-run", varies: ["to", "sizeBytes"] },

@@ -1,0 +1,95 @@
+// The events of failed Produce and Fetch requests. Only their error paths call this.
+
+import type { EventClient } from "../../platform/base/event_kinds.ts";
+import { logEvent } from "../../platform/base/events.ts";
+import type { Logger } from "../../platform/base/logger.ts";
+import { errorByCode, ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import type { Partition } from "../../replication/replicas/partition.ts";
+import type { Failure } from "./error_response.ts";
+
+interface Sender {
+  readonly broker: { readonly logger: Logger };
+  readonly connection: {
+    readonly principal: string;
+    readonly peerHost: string;
+  };
+  readonly clientId: string | null;
+}
+
+export const FENCED_PRODUCER =
+  "a newer producer has the same transactional.id, or the transaction timed out";
+
+/** Clients recover from these by themselves, or another event reports them. */
+const UNREPORTED: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.CONCURRENT_TRANSACTIONS,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+]);
+
+/** The messages of other errors may quote a record, or name another resource. */
+const SAFE_MESSAGES: ReadonlySet<number> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+]);
+
+export function eventClient(
+  { connection, clientId }: Omit<Sender, "broker">,
+): EventClient {
+  return {
+    host: connection.peerHost,
+    principal: connection.principal,
+    clientId: clientId || undefined,
+  };
+}
+
+/** Why an append failed, without any content of its records. */
+export function describeRejection(
+  { errorCode, errorMessage }: Failure,
+): string {
+  const { name, text } = errorByCode(errorCode);
+  if (errorCode === ErrorCode.INVALID_RECORD) {
+    return `A record is malformed, lacks the key that a compacted topic needs, or fails schema validation (${name})`;
+  }
+  return `${
+    (SAFE_MESSAGES.has(errorCode) ? errorMessage : text).replace(/\.$/, "")
+  } (${name})`;
+}
+
+export function noteRejectedAppend(
+  sender: Sender,
+  topic: string,
+  failure: Failure,
+): void {
+  if (UNREPORTED.has(failure.errorCode)) return;
+  const isFenced = failure.errorCode === ErrorCode.INVALID_PRODUCER_EPOCH;
+  logEvent(sender.broker.logger, {
+    kind: isFenced ? "producer-fenced" : "produce-rejected",
+    topic,
+    client: eventClient(sender),
+    cause: isFenced ? FENCED_PRODUCER : describeRejection(failure),
+  });
+}
+
+export function noteOffsetOutOfRange(
+  sender: Sender,
+  { topic, partition, log }: Partition,
+  offset: number,
+): void {
+  if (log === null) return;
+  const { earliestOffset, logEndOffset } = log;
+  const problem = offset < earliestOffset
+    ? `but the records before offset ${earliestOffset} are deleted`
+    : offset > logEndOffset
+    ? `beyond the log end offset ${logEndOffset}`
+    : "which this replica cannot serve";
+  logEvent(sender.broker.logger, {
+    kind: "offset-out-of-range",
+    topic,
+    client: eventClient(sender),
+    cause:
+      `it fetched offset ${offset} of partition ${partition}, ${problem}; its auto.offset.reset decides where it continues`,
+  });
+}

@@ -1,0 +1,64 @@
+// Notices elections in the metadata quorum, and times without a connection to it.
+
+import { leaderIdOf, roleOf } from "../../../ensemble/server/server_view.ts";
+import type { ClusterEvent } from "../../../platform/base/event_kinds.ts";
+import type { BrokerView } from "../../api/broker.ts";
+
+/** An election or a reconnection is over sooner. */
+const LOST_TICKS = 3;
+
+export class QuorumWatch {
+  readonly #broker: BrokerView<"metrics" | "quorum">;
+  #leaderId: number | null;
+  #disconnectedTicks = 0;
+
+  constructor(broker: BrokerView<"metrics" | "quorum">) {
+    this.#broker = broker;
+    this.#leaderId = this.#currentLeaderId();
+  }
+
+  tick(): ClusterEvent[] {
+    const { brokerId, metrics } = this.#broker;
+    const events: ClusterEvent[] = [];
+    const leaderId = this.#currentLeaderId() ?? this.#leaderId;
+    if (leaderId !== this.#leaderId) {
+      const cause = `node ${leaderId} leads the metadata quorum${
+        this.#leaderId === null ? "" : `, after node ${this.#leaderId}`
+      }`;
+      events.push({
+        kind: "quorum-elected",
+        brokerId: leaderId!,
+        identity: cause,
+        cause,
+      });
+      this.#leaderId = leaderId;
+    }
+    if (metrics.session.isConnected) {
+      if (this.#disconnectedTicks >= LOST_TICKS) {
+        events.push({
+          kind: "quorum-restored",
+          brokerId,
+          cause: "it is connected to the quorum again",
+        });
+      }
+      this.#disconnectedTicks = 0;
+    } else if (++this.#disconnectedTicks === LOST_TICKS) {
+      events.push({
+        kind: "quorum-lost",
+        brokerId,
+        cause:
+          "it has no connection to the quorum: a majority of the voters is down or unreachable",
+      });
+    }
+    return events;
+  }
+
+  /** `null` during an election, and on a node without the controller role. */
+  #currentLeaderId(): number | null {
+    const { quorum } = this.#broker;
+    const view = quorum?.kind === "controllers"
+      ? quorum.localController()
+      : null;
+    return view === null || roleOf(view) === null ? null : leaderIdOf(view);
+  }
+}

@@ -1,0 +1,299 @@
+// The table of events. A broker's log lines, `kq cluster events` and the reference are
+// derived from it.
+
+/** Each area has its own memory, so its events never displace those of another. */
+export type EventArea =
+  | "cluster"
+  | "partitions"
+  | "groups"
+  | "requests"
+  | "access"
+  | "changes";
+
+export interface EventRow {
+  readonly area: EventArea;
+  readonly logger: string;
+  readonly level: "info" | "warn" | "error";
+  /** What a user needs besides Describe on each topic, group and transactional id in the event. */
+  readonly needs:
+    | ""
+    | "Describe Cluster"
+    | "DescribeConfigs Cluster"
+    | "Read Topic __kq_audit";
+  /** A change of state is always logged. Other events are logged once a minute while they repeat. */
+  readonly isStateChange: boolean;
+  readonly doc: string;
+}
+
+type Defaults = Omit<EventRow, "doc">;
+
+const CLUSTER: Defaults = {
+  area: "cluster",
+  logger: "kafka.server",
+  level: "info",
+  needs: "Describe Cluster",
+  isStateChange: true,
+};
+const DISK: Defaults = { ...CLUSTER, logger: "kafka.log" };
+const PARTITIONS: Defaults = {
+  ...CLUSTER,
+  area: "partitions",
+  logger: "kafka.controller",
+  needs: "",
+};
+const REQUESTS: Defaults = {
+  ...CLUSTER,
+  area: "requests",
+  needs: "",
+  isStateChange: false,
+};
+const GROUPS: Defaults = {
+  ...REQUESTS,
+  area: "groups",
+  logger: "kafka.coordinator.group",
+};
+const TRANSACTIONS: Defaults = {
+  ...REQUESTS,
+  logger: "kafka.coordinator.transaction",
+};
+const CHANGES: Defaults = {
+  ...REQUESTS,
+  area: "changes",
+  needs: "Read Topic __kq_audit",
+};
+const ACCESS: Defaults = {
+  ...CHANGES,
+  area: "access",
+  logger: "kafka.network",
+  level: "warn",
+};
+
+const ROWS = {
+  "broker-started": { ...CLUSTER, doc: "A broker joined the cluster." },
+  "broker-stopped": {
+    ...CLUSTER,
+    doc: "A broker left the cluster, after a shutdown or a failure.",
+  },
+  "broker-unreachable": {
+    ...CLUSTER,
+    level: "warn",
+    doc:
+      "A broker stopped responding to another broker, or its process exited without a controlled shutdown.",
+  },
+  "broker-reachable": {
+    ...CLUSTER,
+    doc: "An unreachable broker responds again.",
+  },
+  "broker-paused": {
+    ...CLUSTER,
+    isStateChange: false,
+    doc: "A broker served no requests for more than a second.",
+  },
+  "controller-elected": {
+    ...CLUSTER,
+    logger: "kafka.controller",
+    doc: "Another broker took over the election of partition leaders.",
+  },
+  "quorum-elected": {
+    ...CLUSTER,
+    logger: "kafka.controller",
+    doc: "The metadata quorum elected a leader.",
+  },
+  "quorum-lost": {
+    ...CLUSTER,
+    doc:
+      "A broker cannot reach the metadata quorum or the coordinator ensemble.",
+  },
+  "quorum-restored": {
+    ...CLUSTER,
+    doc:
+      "A broker reaches the metadata quorum or the coordinator ensemble again.",
+  },
+  "disk-full": {
+    ...DISK,
+    level: "error",
+    doc:
+      "A log directory rejects writes, because it has too little free space.",
+  },
+  "disk-slow": {
+    ...DISK,
+    isStateChange: false,
+    doc: "Writes or fsyncs repeatedly waited for a disk.",
+  },
+  "disk-stalled": {
+    ...DISK,
+    level: "error",
+    doc: "A disk did not respond for `log.dir.stall.timeout.ms`.",
+  },
+  "disk-failed": {
+    ...DISK,
+    level: "error",
+    doc: "A log directory went offline after an error.",
+  },
+  "disk-recovered": {
+    ...DISK,
+    doc: "A full or stalled log directory accepts writes again.",
+  },
+
+  "leader-changed": { ...PARTITIONS, doc: "Partitions got a new leader." },
+  "partition-offline": {
+    ...PARTITIONS,
+    doc: "Partitions lost their leader, and no replica could take over.",
+  },
+  "isr-shrank": { ...PARTITIONS, doc: "A broker left the ISR of partitions." },
+  "isr-expanded": {
+    ...PARTITIONS,
+    doc: "A broker joined the ISR of partitions.",
+  },
+  "produce-slow": {
+    ...PARTITIONS,
+    logger: "kafka.server",
+    isStateChange: false,
+    doc:
+      "Writes waited for a follower or for the leader's disk for more than a second.",
+  },
+
+  "group-started": { ...GROUPS, doc: "The first member joined a group." },
+  "rebalance": {
+    ...GROUPS,
+    doc:
+      "A group rebalanced, because a member joined, left, timed out or changed its subscription, or because its topics changed.",
+  },
+  "group-emptied": {
+    ...GROUPS,
+    doc: "The last member of a group left or timed out.",
+  },
+  "member-removed": {
+    ...GROUPS,
+    doc: "A member left or timed out during a rebalance of a classic group.",
+  },
+  "member-returned": {
+    ...GROUPS,
+    doc:
+      "A consumer left its group and joined again without a restart. The usual cause is an exceeded `max.poll.interval.ms`.",
+  },
+  "member-replaced": {
+    ...GROUPS,
+    doc: "A consumer took over the `group.instance.id` of a static member.",
+  },
+  "member-rejected": {
+    ...GROUPS,
+    doc:
+      "The group coordinator fenced a member, or did not let a consumer join.",
+  },
+  "commit-rejected": {
+    ...GROUPS,
+    doc:
+      "An offset commit failed, because its sender was not a current member of the group.",
+  },
+  "offsets-expired": {
+    ...GROUPS,
+    doc:
+      "A group's committed offsets were deleted after `offsets.retention.minutes`.",
+  },
+  "unread-deleted": {
+    ...GROUPS,
+    doc:
+      "Records were deleted before a group committed them. The broker notices that while the group has members.",
+  },
+
+  "produce-rejected": {
+    ...REQUESTS,
+    doc:
+      "A write failed, for example because it was too large or the ISR was too small.",
+  },
+  "offset-out-of-range": {
+    ...REQUESTS,
+    doc: "A consumer fetched an offset that the partition does not have.",
+  },
+  "transaction-timeout": {
+    ...TRANSACTIONS,
+    level: "warn",
+    doc: "A transaction was aborted after its `transaction.timeout.ms`.",
+  },
+  "producer-replaced": {
+    ...TRANSACTIONS,
+    doc: "A producer started with a `transactional.id` that was used before.",
+  },
+  "producer-fenced": {
+    ...TRANSACTIONS,
+    doc: "A request failed, because its producer epoch was outdated.",
+  },
+  "client-throttled": {
+    ...REQUESTS,
+    needs: "DescribeConfigs Cluster",
+    doc: "A client exceeded a quota.",
+  },
+  "client-strain": {
+    ...REQUESTS,
+    level: "warn",
+    needs: "Describe Cluster",
+    doc:
+      "A client used much of a broker's memory, connections, producer ids, groups or rebalances.",
+  },
+  "short-lived-producers": {
+    ...REQUESTS,
+    needs: "Describe Cluster",
+    doc: "A client keeps opening a producer for only a few records.",
+  },
+
+  "login-failed": { ...ACCESS, doc: "A client failed to authenticate." },
+  "access-denied": {
+    ...ACCESS,
+    logger: "kafka.authorizer.logger",
+    level: "info",
+    doc: "A principal lacked the permission for a request.",
+  },
+  "connection-rejected": {
+    ...ACCESS,
+    doc:
+      "A broker closed a connection, for example after a failed TLS handshake or at a connection limit.",
+  },
+
+  "topic-auto-created": {
+    ...CHANGES,
+    doc: "A client's request for a missing topic created that topic.",
+  },
+  "admin-change": {
+    ...CHANGES,
+    logger: "kafka.audit",
+    doc:
+      "A change that the audit log records, such as a new setting, a purge or an offset reset.",
+  },
+} satisfies Record<string, EventRow>;
+
+export type EventKind = keyof typeof ROWS;
+
+export const EVENT_KINDS: Readonly<Record<EventKind, EventRow>> = ROWS;
+
+export interface EventClient {
+  readonly host: string;
+  readonly principal?: string;
+  readonly clientId?: string;
+}
+
+/** Partitions of one topic. Their partition epochs identify a change that several brokers report. */
+export interface EventTopic {
+  readonly name: string;
+  readonly partitions: readonly number[];
+  readonly epochs: readonly number[];
+}
+
+/** Something that happened. It never holds a secret or the content of a record. */
+export interface ClusterEvent {
+  readonly kind: EventKind;
+  /** In plain words. It names no topic, group or transactional id that the fields below lack, because ACLs apply to those fields. */
+  readonly cause: string;
+  readonly topic?: string;
+  readonly group?: string;
+  readonly transactionalId?: string;
+  /** Only in the area `partitions`. A user sees the topics that they may describe. */
+  readonly topics?: readonly EventTopic[];
+  readonly client?: EventClient;
+  /** The broker concerned, if it may be another than the one that reports. */
+  readonly brokerId?: number;
+  /** Events with different identities never merge. In the area `cluster`, it identifies an event that several brokers report. */
+  readonly identity?: string;
+  /** How long before its report it happened. */
+  readonly ageMs?: number;
+}

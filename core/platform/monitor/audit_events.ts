@@ -1,0 +1,64 @@
+// Turns audit events into the events of `kq cluster events`.
+
+import { isRejection } from "../base/audit.ts";
+import type { AuditActor, AuditEvent } from "../base/audit_event.ts";
+import type { ClusterEvent } from "../base/event_kinds.ts";
+import { quoteText } from "../base/events.ts";
+
+const TOPIC_ACTIONS = /^(topic|records|trash|replicas|leaders|log)\./;
+const GROUP_ACTIONS = /^(group|offsets)\./;
+/** The first is bookkeeping. The broker audits the changes of a console's command by themselves. */
+const OMITTED_ACTIONS = /^(audit|console)\./;
+
+export function clientOfActor(
+  { address, principal, client }: AuditActor,
+): ClusterEvent["client"] {
+  if (address === null) return undefined;
+  return {
+    host: address,
+    principal: principal ?? undefined,
+    clientId: client ?? undefined,
+  };
+}
+
+/** `null` if nothing was changed or denied. */
+export function eventOfAudit(audit: AuditEvent): ClusterEvent | null {
+  const { action, resource, before = {}, after = {}, result } = audit;
+  const client = clientOfActor(audit);
+  if (action === "authenticate") {
+    return {
+      kind: "login-failed",
+      client,
+      cause: `${after.reason} (listener ${resource})`,
+    };
+  }
+  if (action === "authorize") {
+    const { operation, resourceType } = after;
+    const nameIf = (type: string): string | undefined =>
+      resourceType === type ? resource : undefined;
+    return {
+      kind: "access-denied",
+      client,
+      topic: nameIf("Topic"),
+      group: nameIf("Group"),
+      transactionalId: nameIf("TransactionalId"),
+      cause: `the ACLs do not allow ${operation} on ${resourceType} ${
+        quoteText(resource)
+      }`,
+    };
+  }
+  if (isRejection(audit) || OMITTED_ACTIONS.test(action)) return null;
+  const topic = TOPIC_ACTIONS.test(action) ? resource : undefined;
+  const group = GROUP_ACTIONS.test(action) ? resource : undefined;
+  const values = Object.keys({ ...before, ...after }).map((name) =>
+    (name in after ? `${name}=${after[name] ?? "(unset)"}` : name) +
+    (before[name] ? ` (was ${before[name]})` : "")
+  );
+  const cause = [
+    action,
+    (topic ?? group) === undefined && quoteText(resource),
+    result !== "ok" && `(${result})`,
+    values.join(", "),
+  ].filter(Boolean).join(" ");
+  return { kind: "admin-change", client, topic, group, cause, identity: cause };
+}

@@ -1,0 +1,213 @@
+// A broker's recent events, in bounded memory. Repeats merge into one entry with a count.
+// When an area is full, the sources that use most of it lose their oldest entries.
+
+import {
+  type ClusterEvent,
+  EVENT_KINDS,
+  type EventArea,
+  type EventTopic,
+} from "../base/event_kinds.ts";
+import {
+  boundedEvent,
+  EventTopics,
+  idPattern,
+  repeatKey,
+} from "../base/events.ts";
+import { HOUR_MS, KIB, MINUTE_MS, SECOND_MS } from "../base/units.ts";
+import type { Clock } from "../host/host.ts";
+
+/** 3.5 MiB in all. */
+const AREA_BYTES: Readonly<Record<EventArea, number>> = {
+  cluster: 256 * KIB,
+  partitions: 1024 * KIB,
+  groups: 1024 * KIB,
+  requests: 512 * KIB,
+  access: 384 * KIB,
+  changes: 384 * KIB,
+};
+/** An entry's objects, numbers, string headers and place in the index. */
+const ENTRY_BYTES = 500;
+/** A full area shrinks to this share, so that it is not sorted for each event. */
+const KEPT_SHARE = 0.85;
+/** An entry with more takes no further partitions. */
+const MERGED_BYTES_MAX = 100 * KIB;
+/** The partitions of one failover or recovery change in steps that are closer than this. */
+const PARTITIONS_GAP_MS = 10 * SECOND_MS;
+
+/** An event and its repeats. Times are since 1970. */
+export interface EventEntry {
+  readonly id: number;
+  /** Rises with each repeat, and is unique in the history. */
+  revision: number;
+  readonly firstMs: number;
+  lastMs: number;
+  count: number;
+  /** The latest repeat, without its `topics`. */
+  event: ClusterEvent;
+  /** Read it with `topicsOf`. As text, it takes a tenth of the memory. */
+  topicsJson: string;
+  readonly key: string;
+  sizeBytes: number;
+}
+
+interface Area {
+  entries: EventEntry[];
+  sizeBytes: number;
+  /** The time of the latest event that was dropped; -1 if none was. */
+  droppedMs: number;
+}
+
+export class EventHistory {
+  readonly startedMs: number;
+  readonly #clock: Pick<Clock, "wallMs">;
+  readonly #areas = new Map<EventArea, Area>();
+  /** The latest entry of each repeat key. */
+  readonly #latest = new Map<string, EventEntry>();
+  #revision = 0;
+
+  constructor(clock: Pick<Clock, "wallMs">) {
+    this.#clock = clock;
+    this.startedMs = Math.floor(clock.wallMs());
+  }
+
+  add(whole: ClusterEvent): void {
+    const { topics, ageMs = 0, ...event } = boundedEvent(whole);
+    const atMs = Math.floor(this.#clock.wallMs() - ageMs);
+    const name = EVENT_KINDS[event.kind].area;
+    const area = this.#area(name);
+    const key = repeatKey(event);
+    const revision = ++this.#revision;
+    let entry = this.#latest.get(key);
+    if (entry === undefined || !takesRepeat(entry, atMs)) {
+      entry = {
+        id: revision,
+        revision,
+        firstMs: atMs,
+        lastMs: atMs,
+        count: 0,
+        event,
+        topicsJson: "[]",
+        key: entry?.key ?? key,
+        sizeBytes: 0,
+      };
+      area.entries.push(entry);
+      this.#latest.set(key, entry);
+    }
+    const { client } = event;
+    if (client && client.clientId !== entry.event.client?.clientId) {
+      event.client = { ...client, clientId: idPattern(client.clientId ?? "") };
+    }
+    // A copy, because a part of a string keeps the whole string in memory.
+    const json = JSON.stringify(event);
+    entry.event = JSON.parse(json);
+    entry.revision = revision;
+    entry.lastMs = Math.max(entry.lastMs, atMs);
+    entry.count++;
+    if (topics) {
+      entry.topicsJson = encodeTopics([...topicsOf(entry), ...topics]);
+    }
+    // Topic names are ASCII. Other characters may take two bytes.
+    const sizeBytes = ENTRY_BYTES + 2 * (key.length + json.length) +
+      entry.topicsJson.length;
+    area.sizeBytes += sizeBytes - entry.sizeBytes;
+    entry.sizeBytes = sizeBytes;
+    if (area.sizeBytes > AREA_BYTES[name]) {
+      this.#shrink(area, KEPT_SHARE * AREA_BYTES[name]);
+    }
+  }
+
+  /** Whether the history has this event, or a repeat of it. */
+  has(event: ClusterEvent): boolean {
+    return this.#latest.has(repeatKey(boundedEvent(event)));
+  }
+
+  /** Oldest first. */
+  entries(area: EventArea): readonly Readonly<EventEntry>[] {
+    return this.#area(area).entries;
+  }
+
+  /** The time of the latest event that was dropped; -1 if none was. */
+  droppedMs(area: EventArea): number {
+    return this.#area(area).droppedMs;
+  }
+
+  #area(name: EventArea): Area {
+    let area = this.#areas.get(name);
+    if (area === undefined) {
+      this.#areas.set(
+        name,
+        area = { entries: [], sizeBytes: 0, droppedMs: -1 },
+      );
+    }
+    return area;
+  }
+
+  #shrink(area: Area, targetBytes: number): void {
+    const dropped = new Set<EventEntry>();
+    for (const entry of evictionOrder(area.entries)) {
+      if (area.sizeBytes <= targetBytes) break;
+      dropped.add(entry);
+      area.sizeBytes -= entry.sizeBytes;
+      area.droppedMs = Math.max(area.droppedMs, entry.lastMs);
+      if (this.#latest.get(entry.key) === entry) this.#latest.delete(entry.key);
+    }
+    area.entries = area.entries.filter((entry) => !dropped.has(entry));
+  }
+}
+
+function takesRepeat(entry: EventEntry, atMs: number): boolean {
+  const { area, isStateChange } = EVENT_KINDS[entry.event.kind];
+  // A disk that is full, recovers and is full again must be listed in that order.
+  if (isStateChange && area !== "partitions") return false;
+  const gapMs = isStateChange ? PARTITIONS_GAP_MS : 2 * MINUTE_MS;
+  return Math.abs(atMs - entry.lastMs) < gapMs &&
+    atMs - entry.firstMs < HOUR_MS && entry.sizeBytes < MERGED_BYTES_MAX;
+}
+
+/**
+ * An entry's weight is the memory of the newer entries from its host, plus those that also
+ * have its kind and principal, plus those that also have its client id. The heaviest come first.
+ */
+function evictionOrder(entries: readonly EventEntry[]): EventEntry[] {
+  const newerBytes = new Map<string, number>();
+  return entries.toSorted((a, b) => b.revision - a.revision).map((entry) => {
+    const { kind, client } = entry.event;
+    let source = "";
+    let weight = 0;
+    for (
+      const part of [
+        client?.host,
+        `${kind} ${client?.principal}`,
+        idPattern(client?.clientId ?? ""),
+      ]
+    ) {
+      source += `${part}\n`;
+      const sizeBytes = newerBytes.get(source) ?? 0;
+      weight += sizeBytes;
+      newerBytes.set(source, sizeBytes + entry.sizeBytes);
+    }
+    return { entry, weight };
+  }).reverse().sort((a, b) => b.weight - a.weight).map(({ entry }) => entry);
+}
+
+function encodeTopics(topics: readonly EventTopic[]): string {
+  const all = new EventTopics();
+  for (const { name, partitions, epochs } of topics) {
+    partitions.forEach((partition, at) => all.add(name, partition, epochs[at]));
+  }
+  return JSON.stringify(
+    all.list().map((
+      { name, partitions, epochs },
+    ) => [name, partitions, epochs]),
+  );
+}
+
+/** The partitions of an entry's events. */
+export function topicsOf({ topicsJson }: Readonly<EventEntry>): EventTopic[] {
+  const rows: [string, number[], number[]][] = JSON.parse(topicsJson);
+  return rows.map(([name, partitions, epochs]) => ({
+    name,
+    partitions,
+    epochs,
+  }));
+}

@@ -1,0 +1,145 @@
+import { deepStrictEqual, equal, match, ok } from "node:assert/strict";
+import { retainedBytes } from "../../testing/own_memory.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import {
+  type ClusterEvent,
+  EVENT_KINDS,
+  type EventKind,
+} from "../base/event_kinds.ts";
+import { logEvent, rejectedConnection } from "../base/events.ts";
+import type { Logger } from "../base/logger.ts";
+import { EventHistory } from "./event_history.ts";
+import { ServerLog } from "./server_log.ts";
+
+function server(
+  write: Logger = () => {},
+): { history: EventHistory; logger: Logger; time: { nowMs: number } } {
+  const time = { nowMs: 1.8e12 };
+  const clock = {
+    ...simHost(1).host.clock,
+    wallMs: () => time.nowMs,
+    monotonicMs: () => time.nowMs,
+  };
+  const history = new EventHistory(clock);
+  const log = new ServerLog(clock, new Map(), write);
+  log.onEvent = (event) => history.add(event);
+  return { history, logger: log.loggerFor("kafka.network", "warn"), time };
+}
+
+/** Without digits, so that events with different names do not merge. */
+function nameOf(number: number): string {
+  return `${number}`.replace(/\d/g, (digit) => "ghijklmnop"[Number(digit)]);
+}
+
+Deno.test("repeats from one host are one entry, and one log line a minute", () => {
+  const lines: string[] = [];
+  const { history, logger, time } = server((line) => lines.push(line));
+  for (let port = 0; port <= 600; port++, time.nowMs += 100) {
+    logger(`Refused a:${port}`, rejectedConnection(`a:${port}`, "no TLS"));
+  }
+  deepStrictEqual(lines, [
+    "Refused a:0",
+    "Refused a:600 (600 times since it was last logged)",
+  ]);
+  deepStrictEqual(
+    history.entries("access").map((
+      { count, firstMs, lastMs },
+    ) => [count, lastMs - firstMs]),
+    [[601, 60_000]],
+  );
+});
+
+Deno.test("a host that varies its errors leaves the log's rate limit to other hosts", () => {
+  const lines: string[] = [];
+  const { logger } = server((line) => lines.push(line));
+  for (let i = 0; i < 500; i++) {
+    logger("flood", rejectedConnection("a:1", nameOf(i)));
+  }
+  logger("other", rejectedConnection("b:1", "no TLS"));
+  deepStrictEqual(lines, [...Array(10).fill("flood"), "other"]);
+});
+
+Deno.test("a flood drops only its own events", () => {
+  const { history, time } = server();
+  const event = (
+    group: string,
+    host: string,
+    clientId: string,
+  ): ClusterEvent => ({
+    kind: "rebalance",
+    cause: "joined",
+    group,
+    client: { host, clientId },
+  });
+  const quiet: ClusterEvent[] = [
+    event("other host", "b", "flood"),
+    event("other client", "a", "app"),
+    { ...event("other kind", "a", "flood"), kind: "member-rejected" },
+  ];
+  for (const each of quiet) history.add(each);
+  equal(history.droppedMs("groups"), -1);
+  for (let i = 0; i < 5000; i++) history.add(event(nameOf(i), "a", "flood"));
+  deepStrictEqual(quiet.map((each) => history.has(each)), [true, true, true]);
+  deepStrictEqual(
+    [0, 4999].map((i) => history.has(event(nameOf(i), "a", "flood"))),
+    [false, true],
+  );
+  equal(history.droppedMs("groups"), time.nowMs);
+});
+
+Deno.test("a client's text is limited, and cannot forge a log line", () => {
+  const lines: string[] = [];
+  const { logger } = server((line) => lines.push(line));
+  logEvent(logger, {
+    kind: "rebalance",
+    cause: "joined",
+    group: "g): x\n\x1b[2J\u202e",
+    client: { host: "a", clientId: "c".repeat(30_000) },
+  });
+  match(
+    lines[0],
+    /^Event rebalance \(group "g\): x\\n\\u001b\[2J\\u202e", client "c{100}…" at a\): joined$/,
+  );
+});
+
+for (const [name, length] of [["short", 0], ["long", 3000]] as const) {
+  Deno.test(`a history that is full of ${name} texts takes less than 4.2 MB`, () => {
+    const { history, logger, time } = server();
+    const kinds: EventKind[] = [
+      "disk-slow",
+      "leader-changed",
+      "rebalance",
+      "produce-rejected",
+      "access-denied",
+      "admin-change",
+    ];
+    const beforeBytes = retainedBytes();
+    let peakBytes = 0;
+    for (let i = 0; i < 2000; i++, time.nowMs += 10) {
+      const text = (): string => nameOf(i) + "界".repeat(length);
+      for (const kind of kinds) {
+        const topics = kind === "leader-changed"
+          ? [{
+            name: nameOf(i).padEnd(Math.min(length, 249), "t"),
+            partitions: [0],
+            epochs: [i],
+          }]
+          : undefined;
+        logEvent(logger, {
+          kind,
+          topics,
+          cause: text(),
+          group: text(),
+          topic: text(),
+          client: { host: `10.0.${i}`, principal: text(), clientId: text() },
+        });
+      }
+      if (i > 1400 && i % 50 === 0) {
+        peakBytes = Math.max(peakBytes, retainedBytes() - beforeBytes);
+      }
+    }
+    ok(kinds.every((kind) => history.droppedMs(EVENT_KINDS[kind].area) > 0));
+
+    ok(peakBytes < 4.2e6, `${peakBytes} bytes`);
+  });
+}
