@@ -61,7 +61,7 @@ test("every way to shorten the retention shows its cost, and a terminal asks", a
   await check("apply /t.yaml");
   await check(
     "config set topic t retention.bytes=1",
-    /retention.bytes=1 deletes about 9 records .* whole segments of up to 1GiB/,
+    /retention.bytes=1 deletes no records at first, and about 9 records for good .*\n.* frees 0 B/,
   );
   await check(
     "config set topic t cleanup.policy+=compact",

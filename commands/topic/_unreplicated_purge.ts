@@ -1,72 +1,106 @@
-// `kq topic purge --all` on full disks. A leader's last records are not replicated then, and brokers
-// delete only below the high watermark. So a first deletion frees the followers' disks, the followers
-// replicate those records, and a second deletion frees the leader's disk.
+// Purges records above the high watermark, which brokers do not delete. A leader has such records
+// after a failover, with too few in-sync replicas, or if its followers' disks are full. So a first
+// deletion frees the followers' disks, and a second one follows when they have replicated the rest.
 
 import type { Admin } from "../../core/client/admin.ts";
 import type { RecordsToDelete } from "../../core/client/admin/partitions.ts";
-import {
-  partitionKey,
-  type TopicPartition,
-} from "../../core/client/metadata.ts";
+import type { PartitionResult } from "../../core/client/leader_calls.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { OffsetExpression } from "../../core/tools/cli/expressions/offset_expression.ts";
 import { nameList } from "../../core/tools/cli/item_errors.ts";
 import {
+  type DeletableBounds,
   deletableBounds,
-  type PartitionPurge,
+  resolvePurgeOffsets,
 } from "../../core/tools/topics/purge_offsets.ts";
 
 const REPLICATION_WAIT_MS = 30_000;
+/** A healthy partition replicates its last records before this attempt. */
+const QUIET_ATTEMPTS = 4;
 
-/** The partitions whose leader is full and has unreplicated records, each up to its log end offset. */
-export function unreplicatedEnds(
-  purges: readonly PartitionPurge[],
-): RecordsToDelete[] {
-  return purges
-    .filter((each) => each.isDiskFull && each.logEndOffset > each.highWatermark)
-    .map(({ topic, partition, logEndOffset }) => ({
-      topic,
-      partition,
-      beforeOffset: logEndOffset,
-    }));
+interface Purge {
+  readonly targets: readonly RecordsToDelete[];
+  readonly bounds: ReadonlyMap<string, DeletableBounds>;
+  /** What the targets were resolved from; `latest` for those of a file. */
+  readonly expression: OffsetExpression;
 }
 
-/** Replaces the items of the partitions that `updates` has. */
-export function withUpdates<T extends TopicPartition>(
-  items: readonly T[],
-  updates: readonly T[],
-): T[] {
-  const byKey = new Map(updates.map((each) => [partitionKey(each), each]));
-  return items.map((each) => byKey.get(partitionKey(each)) ?? each);
-}
-
-/** Deletes each partition's records as soon as they are replicated. @returns The deletions that succeeded in time. */
-export async function purgeWhenReplicated(
+/** Like `deleteRecords`. A partition that keeps any of the records has an error. */
+export async function deleteWhenReplicated(
   context: CommandContext,
   admin: Admin,
-  ends: readonly RecordsToDelete[],
-): Promise<RecordsToDelete[]> {
-  const deadlineMs = admin.cluster.deadline(REPLICATION_WAIT_MS);
-  const waiting = new Set(ends);
+  { targets, bounds, expression }: Purge,
+): Promise<PartitionResult<number>[]> {
+  const first = targets.map((each) => ({
+    ...each,
+    beforeOffset: Math.min(
+      each.beforeOffset,
+      bounds.get(partitionKey(each))!.end ?? Infinity,
+    ),
+  }));
+  const results = await admin.deleteRecords(first);
+  const waiting = new Map(
+    targets.filter(({ beforeOffset }, index) =>
+      results[index].error === null && first[index].beforeOffset < beforeOffset
+    )
+      .map((each) => [partitionKey(each), each]),
+  );
+  const limit: OffsetExpression = expression.kind === "offset"
+    ? { kind: "latest" }
+    : expression;
+  const later = new Map<string, PartitionResult<number>>();
+  const { cluster } = admin;
+  const deadlineMs = cluster.deadline(
+    Math.max(REPLICATION_WAIT_MS, cluster.settings.apiTimeoutMs),
+  );
   for (let attempt = 1; waiting.size > 0; attempt++) {
-    if (!await admin.cluster.pause(attempt, deadlineMs)) break;
-    const bounds = await deletableBounds(admin, [...waiting]);
-    const ready = [...waiting].filter((each) =>
-      (bounds.get(partitionKey(each))!.end ?? -1) >= each.beforeOffset
-    );
+    if (!await cluster.pause(attempt, deadlineMs)) break;
+    if (attempt === QUIET_ATTEMPTS) {
+      const names = [...waiting.values()].map(({ topic, partition }) =>
+        `${topic}:${partition}`
+      );
+      context.note(
+        `waiting until the last records of ${nameList(names)} are replicated`,
+      );
+    }
+    const ready = await replicatedOf(admin, [...waiting.values()], limit);
     if (ready.length === 0) continue;
-    for (
-      const [index, { error }] of (await admin.deleteRecords(ready)).entries()
-    ) {
-      if (error === null) waiting.delete(ready[index]);
+    for (const result of await admin.deleteRecords(ready)) {
+      waiting.delete(partitionKey(result));
+      later.set(partitionKey(result), result);
     }
   }
-  if (waiting.size > 0) {
-    const names = nameList(
-      [...waiting].map(({ topic, partition }) => `${topic}:${partition}`),
+  const error = new KafkaError(
+    "NOT_ENOUGH_REPLICAS",
+    "the records above the high watermark were not deleted, and become readable when they are replicated; " +
+      "repeat the purge when the replicas are in sync (see kq cluster health)",
+  );
+  return results.map((each) =>
+    waiting.has(partitionKey(each))
+      ? { ...each, error }
+      : later.get(partitionKey(each)) ?? each
+  );
+}
+
+/** The targets that can be deleted now. A new leader may have fewer or newer records at their offsets. */
+async function replicatedOf(
+  admin: Admin,
+  targets: readonly RecordsToDelete[],
+  limit: OffsetExpression,
+): Promise<RecordsToDelete[]> {
+  const bounds = await deletableBounds(admin, targets);
+  const online = targets.filter((each) =>
+    bounds.get(partitionKey(each))!.error === null
+  );
+  const limits = await resolvePurgeOffsets(admin, online, limit, bounds);
+  return online
+    .map((each, index) => ({
+      ...each,
+      beforeOffset: Math.min(each.beforeOffset, limits[index].beforeOffset),
+    }))
+    .filter((each) =>
+      each.beforeOffset <= bounds.get(partitionKey(each))!.end!
     );
-    context.note(
-      `warning: the last records of ${names} are not replicated, so they stay and may keep a disk full; repeat the purge when a follower is in sync`,
-    );
-  }
-  return ends.filter((each) => !waiting.has(each));
 }

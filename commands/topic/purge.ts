@@ -5,7 +5,10 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
+import {
+  type OffsetExpression,
+  parseOffset,
+} from "../../core/tools/cli/expressions/offset_expression.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
@@ -24,14 +27,18 @@ import {
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseObject } from "../../core/tools/cli/json_file.ts";
 import {
+  type DeletableBounds,
   deletableBounds,
-  estimatePurge,
   resolvePurgeOffsets,
 } from "../../core/tools/topics/purge_offsets.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
-import { Admin } from "../../core/client/admin.ts";
+import type { ReplicatedPartition } from "../../core/tools/topics/freed_space.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { partitionKey } from "../../core/client/metadata.ts";
+import {
+  partitionKey,
+  type TopicPartition,
+} from "../../core/client/metadata.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import {
   describeImpact,
@@ -43,11 +50,7 @@ import {
   purgeRecords,
 } from "./_compacted_purge.ts";
 import { describeFreedSpace } from "./_purge_space.ts";
-import {
-  purgeWhenReplicated,
-  unreplicatedEnds,
-  withUpdates,
-} from "./_unreplicated_purge.ts";
+import { deleteWhenReplicated } from "./_unreplicated_purge.ts";
 import { holdsClusterState } from "../../core/tools/topics/name_patterns.ts";
 import { isInternalTopic } from "../../core/replication/metadata/topic_name.ts";
 
@@ -59,8 +62,10 @@ export default command({
     A time means the offset of the first record at or after it. If timestamps are out of order,
     older records after that offset are kept.
 
-    With kq brokers, it prints how much disk space the purge frees. If the purge ends inside a
-    segment, it also prints the offset that would free more.`,
+    With kq brokers, it prints how much disk space the purge frees on each broker. If purged records
+    stay on disk, it also prints the smallest purge that frees them. Records that are not replicated
+    yet cannot be deleted: the command waits 30 seconds for them, or --timeout if that is longer,
+    and then exits with 1.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -115,30 +120,39 @@ export default command({
       if (flags.all && flags.before !== undefined) {
         throw new UsageError("--all and --before are mutually exclusive");
       }
-      let targets: RecordsToDelete[];
-      if (file !== undefined) {
-        if (before !== undefined) {
-          context.note(
-            "warning: --before and --all have no effect with --offset-json-file",
-          );
-        }
-        targets = parseOffsetFile(
-          await readText(context, file),
-          sourceName(file),
+      const nowMs = context.host.clock.wallMs();
+      const expression = parseOffset(before ?? "latest", nowMs);
+      if (expression.kind === "time") {
+        noteMoment(context, before!, { ...expression, nowMs });
+      }
+      const listed = file === undefined
+        ? null
+        : parseOffsetFile(await readText(context, file), sourceName(file));
+      const partitions = listed ??
+        await partitionsOf(admin, args.map((text) => parseTopicSpec(text)));
+      const bounds = await deletableBounds(admin, partitions);
+      const resolve = (): Promise<RecordsToDelete[]> =>
+        resolvePurgeOffsets(admin, partitions, expression, bounds);
+      const named = listed ?? await resolve();
+      const logEndOf = (each: TopicPartition): number | null =>
+        bounds.get(partitionKey(each))?.logEnd ?? null;
+      const targets = named.map((each) =>
+        each.beforeOffset < 0
+          ? { ...each, beforeOffset: logEndOf(each) ?? -1 }
+          : each
+      );
+      if (listed !== null && before !== undefined) {
+        checkAgreement(
+          context,
+          targets,
+          await resolve(),
+          flags.all ? "--all" : `--before ${before}`,
+          expression,
         );
-      } else {
-        const now = context.host.clock.wallMs();
-        const expression = parseOffset(before!, now);
-        if (expression.kind === "time") {
-          noteMoment(context, before!, { ...expression, nowMs: now });
-        }
-        const specs = args.map((text) => parseTopicSpec(text));
-        const partitions = await partitionsOf(admin, specs);
-        targets = await resolvePurgeOffsets(admin, partitions, expression);
       }
       const names = [...new Set(targets.map(({ topic }) => topic))];
       await requireOnTopics(admin, "Delete", names);
-      const errors = await checkOffsets(admin, targets);
+      const errors = checkOffsets(targets, bounds);
       const compacted = await compactedTopics(admin, names, flags.compacted);
       checkTopics(
         names,
@@ -150,10 +164,14 @@ export default command({
         context.note(
           `warning: ${
             compactedRisk([...compacted.keys()])
-          }; with --yes, it needs --compacted`,
+          }; with --yes, it needs --compacted. kq compact frees space and keeps them`,
         );
       }
-      await warnOfOfflineReplicas(context, admin, targets);
+      const online = (await admin.describeTopics(names)).flatMap((
+        { partitions },
+      ) => partitions)
+        .filter((each) => bounds.has(partitionKey(each)) && each.leader >= 0);
+      warnOfOfflineReplicas(context, online);
       const valid = targets.filter((_, index) => errors[index] === null);
       await noteImpact(
         context,
@@ -161,12 +179,10 @@ export default command({
         "purge",
         () => describeImpact(admin, valid),
       );
-      const purges = await estimatePurge(admin, valid);
-      const ends = before === "latest" && file === undefined
-        ? unreplicatedEnds(purges).filter(({ topic }) => !compacted.has(topic))
-        : [];
-      const estimates = withUpdates(purges, await estimatePurge(admin, ends));
-      for (const line of describeFreedSpace(estimates)) context.note(line);
+      const estimated = online.filter((each) => logEndOf(each) !== null);
+      for (const line of await describeFreedSpace(admin, estimated, valid)) {
+        context.note(line);
+      }
       if (!flags["dry-run"]) {
         await requireConfirmation(
           context,
@@ -174,25 +190,23 @@ export default command({
           `Delete records of ${nameList(names)} for good?`,
         );
       }
-      let results = flags["dry-run"]
+      const results = flags["dry-run"]
         ? targets.map((target, index) => ({
           ...target,
           error: errors[index],
           value: null,
         }))
-        : await purgeRecords(context, admin, targets, compacted);
-      if (!flags["dry-run"]) {
-        const done = await purgeWhenReplicated(context, admin, ends);
-        targets = withUpdates(targets, done);
-        results = withUpdates(
-          results,
-          done.map((each) => ({
-            ...each,
-            error: null,
-            value: each.beforeOffset,
-          })),
+        : await purgeRecords(
+          context,
+          admin,
+          compacted,
+          () =>
+            deleteWhenReplicated(context, admin, {
+              targets,
+              bounds,
+              expression,
+            }),
         );
-      }
       await printRows(context.out, flags.output, {
         columns: [
           { field: "topic" },
@@ -204,7 +218,7 @@ export default command({
         rows: results.map(({ topic, partition, error, value }, index) => ({
           topic,
           partition,
-          beforeOffset: targets[index].beforeOffset,
+          beforeOffset: named[index].beforeOffset,
           earliestOffset: value,
           ...errorField(error),
         })),
@@ -219,20 +233,36 @@ export default command({
     }),
 });
 
-/** Brokers acknowledge a purge without waiting for offline replicas. */
-async function warnOfOfflineReplicas(
+/** @throws {UsageError} If a flag names other records than the offset file. */
+function checkAgreement(
   context: CommandContext,
-  admin: Admin,
-  targets: readonly RecordsToDelete[],
-): Promise<void> {
-  const keys = new Set(targets.map(partitionKey));
-  const topics = await admin.describeTopics([
-    ...new Set(targets.map(({ topic }) => topic)),
-  ]);
+  listed: readonly RecordsToDelete[],
+  flagged: readonly RecordsToDelete[],
+  flag: string,
+  { kind }: OffsetExpression,
+): void {
+  for (const [index, { topic, partition, beforeOffset }] of listed.entries()) {
+    const other = flagged[index].beforeOffset;
+    if (beforeOffset === other || (beforeOffset < 0 && kind === "latest")) {
+      continue;
+    }
+    throw new UsageError(
+      `${flag} means offset ${other} of ${topic}:${partition}, but --offset-json-file has ${beforeOffset}; ` +
+        `drop ${flag}, or name the topics instead of the file. Nothing was deleted`,
+    );
+  }
+  context.note(
+    "warning: --before and --all have no effect with --offset-json-file",
+  );
+}
+
+/** Brokers acknowledge a purge without waiting for offline replicas. */
+function warnOfOfflineReplicas(
+  context: CommandContext,
+  partitions: readonly ReplicatedPartition[],
+): void {
   const brokers = new Set(
-    topics.flatMap(({ partitions }) => partitions)
-      .filter((each) => keys.has(partitionKey(each)) && each.leader >= 0)
-      .flatMap(({ offlineReplicas }) => offlineReplicas),
+    partitions.flatMap(({ offlineReplicas }) => offlineReplicas),
   );
   for (const id of brokers) {
     context.note(
@@ -260,7 +290,9 @@ function checkTopics(
     "POLICY_VIOLATION",
     `${
       compactedRisk(compacted)
-    }, and needs --compacted; nothing was deleted (POLICY_VIOLATION)`,
+    }, and needs --compacted; nothing was deleted (POLICY_VIOLATION). To free space and keep the current values, run ${
+      commandLine({ command: "compact", args: [...compacted] })
+    }`,
   );
 }
 
@@ -275,13 +307,13 @@ function compactedRisk(names: readonly string[]): string {
  * @throws {KafkaError} For an offset past the end, which brokers reject only after they have
  *   purged the other partitions.
  */
-async function checkOffsets(
-  admin: Admin,
+function checkOffsets(
   targets: readonly RecordsToDelete[],
-): Promise<(Error | null)[]> {
-  const bounds = await deletableBounds(admin, targets);
+  bounds: ReadonlyMap<string, DeletableBounds>,
+): (Error | null)[] {
   for (const target of targets) {
-    const { end } = bounds.get(partitionKey(target))!;
+    const found = bounds.get(partitionKey(target))!;
+    const end = found.logEnd ?? found.end;
     if (end === null || target.beforeOffset <= end) continue;
     throw new KafkaError(
       "OFFSET_OUT_OF_RANGE",

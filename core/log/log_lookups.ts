@@ -44,13 +44,16 @@ export class LogLookups {
    *
    * @throws {KafkaError} CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR.
    */
-  offsetForTimestamp(timestampMs: Int64): TimestampedOffset | null {
+  offsetForTimestamp(
+    timestampMs: Int64,
+    fromOffset: number = this.#log.logStartOffset,
+  ): TimestampedOffset | null {
     this.#guard.assertUsable();
     return this.#search(() =>
       findByTimestamp(
         this.#log.segments.all(),
         timestampMs,
-        this.#log.logStartOffset,
+        fromOffset,
       )
     );
   }

@@ -514,6 +514,11 @@ export class PartitionLog {
     return this.earliestOffset;
   }
 
+  /** Resolves when a crash can no longer lower the log start offset. @throws If the disk is full or has failed. */
+  async saveStart(): Promise<void> {
+    await this.#environment.checkpoint?.("logStart");
+  }
+
   /**
    * Makes the log's content as durable as each append is: a killed process, or time as a
    * follower, may have left records that were never synced.

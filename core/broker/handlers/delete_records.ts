@@ -86,6 +86,8 @@ async function deleteOne(
       purgatory: broker.purgatory,
       timeoutMs,
     });
+    // A disk without a free byte saves it only after the deletion has freed space.
+    if (!isLate) await log.saveStart().catch(() => {});
     return {
       partitionIndex,
       lowWatermark,

@@ -32,6 +32,7 @@ import { isTiered } from "../common/remote_logs.ts";
 import type { BrokerView } from "../api/broker.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import { recordsEndOffset } from "../common/records_end.ts";
+import { addDeletionEstimates } from "./deletion_estimates.ts";
 
 type Uses = "partitions" | "tiered";
 
@@ -93,7 +94,9 @@ export const listOffsets = serve(listOffsetsRequest, listOffsetsResponse, {
     const searches = context.apiVersion > 0 &&
       request.topics.some(({ partitions }) => partitions.some(isSearch));
     if (searches || request.withLagBounds || request.isForDeletion) {
-      return addInTurns(request, context, add).then(respond);
+      return addInTurns(request, context, add)
+        .then(() => addDeletionEstimates(request, topics, context.broker))
+        .then(respond);
     }
     for (const [topicAt, { partitions }] of request.topics.entries()) {
       for (const wanted of partitions) add(topicAt, wanted);
@@ -233,14 +236,6 @@ function respondToOne(
       isForDeletion: request.isForDeletion,
       apiVersion,
     });
-    if (wanted.purgeOffset >= 0 && !(found instanceof Promise)) {
-      const { trimmer, logEndOffset, freeSpace } = partition.replicaLog(-1);
-      const estimate = trimmer.estimatePurge(wanted.purgeOffset);
-      return {
-        ...respond(found),
-        purge: { ...estimate, logEndOffset, isDiskFull: freeSpace?.isLow },
-      };
-    }
     if (
       request.withLagBounds && !(found instanceof Promise) &&
       partition.log !== null

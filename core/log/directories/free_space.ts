@@ -39,6 +39,8 @@ const CAUTIOUS_LOOKS = 60;
 /** Batches that were in flight behind a rejected one arrive within this time. */
 const IN_FLIGHT_MS = 5000;
 const NEARLY_FULL_MS = 10 * MINUTE_MS;
+/** Shorter than the interval of retention checks, so that their copies do not keep a disk full. */
+const JUST_FULL_MS = MINUTE_MS;
 
 interface DiskSpaceOptions {
   readonly host: Host;
@@ -101,6 +103,8 @@ export class FreeSpace {
   #cautiousLooks = 0;
   /** When a check last found that the disk may fill up. */
   #nearlyFullMs = -Infinity;
+  /** When a check last found that clients have all but reached the reserve. */
+  #fullMs = -Infinity;
   #rejectedMs = -Infinity;
   #compactedSegmentBytes = Infinity;
   /** Appended bytes after which to check again. */
@@ -110,7 +114,7 @@ export class FreeSpace {
     this.#options = options;
     this.removals = new DelayedRemovals(
       options.host.clock,
-      () => this.mayFillUp,
+      () => this.mayFillUp || this.#wasJustFull,
     );
   }
 
@@ -200,12 +204,28 @@ export class FreeSpace {
     return space === null ? UNLIMITED_SPACE : workSpaceOf(space);
   }
 
-  /** The largest copy that may be written now in order to free a segment. */
-  get copyMaxBytes(): number {
+  /**
+   * The largest copy that may be written in order to free a segment. The reserve stays usable for
+   * a moment after the disk was full, so that the first copy does not lower the limit for the next.
+   *
+   * @returns The limit after a number of bytes have been freed.
+   */
+  copyLimit(): (freedBytes: number) => number {
     const space = this.#measure();
-    if (space === null) return Infinity;
-    const { preferredBytes, maxBytes } = workSpaceOf(space);
-    return this.isLow ? maxBytes : Math.min(preferredBytes, maxBytes);
+    if (space === null) return () => Infinity;
+    const usesReserve = this.#wasJustFull;
+    return (freedBytes) => {
+      const { preferredBytes, maxBytes } = workSpaceOf({
+        ...space,
+        freeBytes: space.freeBytes + freedBytes,
+      });
+      return usesReserve ? maxBytes : Math.min(preferredBytes, maxBytes);
+    };
+  }
+
+  get #wasJustFull(): boolean {
+    const nowMs = this.#options.host.clock.monotonicMs();
+    return this.isLow || nowMs - this.#fullMs < JUST_FULL_MS;
   }
 
   /** Queries the file system. */
@@ -231,6 +251,9 @@ export class FreeSpace {
     if (this.mayFillUp) {
       this.#nearlyFullMs = this.#options.host.clock.monotonicMs();
       void this.removals.runNow();
+    }
+    if (isWaiting || freeBytes <= limitBytes * (1 + MARGIN)) {
+      this.#fullMs = this.#options.host.clock.monotonicMs();
     }
     const wasLow = this.isLow;
     if (

@@ -4,8 +4,7 @@
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogStorage } from "../log_storage.ts";
 import {
-  countDeletable,
-  heldFromOffset,
+  countUnheld,
   newestMs,
   type RetainedLog,
   type RetentionRule,
@@ -60,12 +59,7 @@ export function deleteOldSegments(
   try {
     return rulesOf(log.config)
       .map((rule) => {
-        let count = countDeletable(log, rule, time);
-        while (
-          rule !== "start" && count > 0 &&
-          log.segments.endOffset(count - 1, log.logEndOffset) >
-            heldFromOffset(log)
-        ) count--;
+        let count = countUnheld(log, rule, time);
         if (count === log.segments.count) {
           count = makeSpaceForLast(count, storage);
         }

@@ -13,6 +13,7 @@ import {
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import type { PartitionLog } from "../partition_log.ts";
+import { estimateDeletions } from "./deletion_estimate.ts";
 import { isWorthTrimming } from "./trim_rules.ts";
 
 const VALUE = "v".repeat(10 * KIB);
@@ -43,23 +44,26 @@ function withLog(
 }
 
 const PURGES = [
-  ["of all records frees the active segment", Infinity, 100, 100],
-  ["of all records needs no free byte", 0, 100, 100],
+  ["of all records frees the active segment", Infinity, 100, 100, 100],
+  ["of all records needs no free byte", 0, 100, 100, 100],
   [
     "of a small segment's part copies nothing while there is space",
     Infinity,
     90,
     0,
+    100,
   ],
-  ["keeps the batch in which it ends", MIB, 91, 90],
-  ["frees nothing if the copy does not fit", 100 * KIB, 50, 0],
+  ["keeps the batch in which it ends", MIB, 91, 90, 91],
+  ["frees nothing if the copy does not fit", 100 * KIB, 50, 0, 98],
 ] as const;
 
-for (const [name, freeBytes, offset, baseOffset] of PURGES) {
+for (const [name, freeBytes, offset, baseOffset, nextOffset] of PURGES) {
   Deno.test(`a purge ${name}, as its estimate says`, () =>
     withLog(freeBytes, async (log, { host, disk }) => {
       const { sizeBytes } = log;
-      const estimate = log.trimmer.estimatePurge(offset);
+      const [estimate] = estimateDeletions([
+        log.trimmer.plan({ beforeOffset: offset }, host.clock.wallMs()),
+      ]);
       log.deleteRecordsBefore(offset);
       await sleep(host.clock, 2 * MINUTE_MS);
       deepEqual([log.logStartOffset, log.segments.first.baseOffset], [
@@ -70,12 +74,12 @@ for (const [name, freeBytes, offset, baseOffset] of PURGES) {
         readAll(log).filter((each) => each.offset >= offset).length,
         100 - offset,
       );
-      deepEqual(estimate, {
-        freedBytes: sizeBytes - log.sizeBytes,
-        nextOffset: 100,
-        nextFreedBytes: sizeBytes,
-      });
+      equal(estimate.freedBytes, sizeBytes - log.sizeBytes);
       ok(disk.usedBytes < log.sizeBytes + 100 * KIB);
+      equal(estimate.nextOffset, nextOffset);
+      log.deleteRecordsBefore(nextOffset);
+      await sleep(host.clock, 2 * MINUTE_MS);
+      equal(estimate.nextFreedBytes, sizeBytes - log.sizeBytes);
     }));
 }
 
@@ -164,16 +168,27 @@ for (const moment of ["during", "after"]) {
 }
 
 Deno.test("with enough space, only a small rest of a large segment is copied", () => {
-  const isWorth = (deletedMib: number, keptMib: number): boolean =>
+  const isWorth = (
+    deletedMib: number,
+    keptMib: number,
+    segmentMib = 1024,
+  ): boolean =>
     isWorthTrimming({
       deletedBytes: deletedMib * MIB,
       keptBytes: keptMib * MIB,
+      segmentBytes: segmentMib * MIB,
       isNearlyFull: false,
       copyMaxBytes: Infinity,
     });
-  deepEqual([isWorth(800, 50), isWorth(800, 51), isWorth(49, 1)], [
+  deepEqual([
+    isWorth(800, 50),
+    isWorth(800, 51),
+    isWorth(49, 1),
+    isWorth(49, 1, 50),
+  ], [
     true,
     false,
+    true,
     false,
   ]);
 });

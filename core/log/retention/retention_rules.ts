@@ -14,7 +14,7 @@
 
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Segment } from "../segment/segment.ts";
-import type { SegmentList } from "../segment/segment_list.ts";
+import type { SegmentRange } from "../segment/segment_list.ts";
 
 /** The reason for deleting segments. */
 export type RetentionRule = "start" | "size" | "time";
@@ -22,7 +22,7 @@ export type RetentionRule = "start" | "size" | "time";
 /** The properties of a log that are needed here. */
 export interface RetainedLog {
   readonly config: TopicConfig;
-  readonly segments: SegmentList;
+  readonly segments: SegmentRange;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;
@@ -80,6 +80,20 @@ export function countDeletable(
     case "time":
       return countExpired(log, time);
   }
+}
+
+/** As `countDeletable`, without the segments that `heldFromOffset` keeps. */
+export function countUnheld(
+  log: RetainedLog,
+  rule: RetentionRule,
+  time: RetentionTime,
+): number {
+  let count = countDeletable(log, rule, time);
+  while (
+    rule !== "start" && count > 0 &&
+    log.segments.endOffset(count - 1, log.logEndOffset) > heldFromOffset(log)
+  ) count--;
+  return count;
 }
 
 /** The timestamp of a segment's newest record, as retention sees it. */

@@ -7,6 +7,7 @@
 // is before the log start offset, and startup removes that one. Apache Kafka reads the result
 // as any other log.
 
+import { assert } from "../../platform/base/assert.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { finalSync } from "../../platform/host/final_sync.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
@@ -52,8 +53,17 @@ export class SegmentSplit {
    * @param point In the first segment, which is closed, and at or before the log start offset.
    * @throws {RunAborted | CorruptFileError | HostError | KafkaError} The log has its old segment then.
    */
-  async splitAt(point: SplitPoint): Promise<void> {
+  async splitAt(point: SplitPoint, logStartOffset: number): Promise<void> {
     const storage = this.#storage;
+    assert(
+      this.#source !== storage.segments.active,
+      "Only a closed segment is split",
+    );
+    assert(
+      this.#source.baseOffset < point.baseOffset &&
+        point.baseOffset <= logStartOffset,
+      "A split drops only records before the log start offset",
+    );
     await this.#snapshotProducers(point);
     this.#assertWanted();
     const copy = storage.swap.createCleaned(this.#source, point.baseOffset);
@@ -62,11 +72,33 @@ export class SegmentSplit {
       await storage.flush();
       await this.#environment.checkpoint?.("logStart");
       this.#assertWanted();
+      this.#assertComplete(copy, point);
     } catch (error) {
       storage.swap.discard(copy);
       throw error;
     }
     storage.swap.replaceFirstSegment(copy);
+  }
+
+  /** The last check before the only other copy of these records is deleted. */
+  #assertComplete(copy: Segment, { baseOffset, position }: SplitPoint): void {
+    const source = this.#source;
+    assert(
+      source === this.#storage.segments.first,
+      "A split replaces the segment that it has copied",
+    );
+    assert(
+      copy.sizeBytes === source.sizeBytes - position &&
+        copy.find(baseOffset)?.baseOffset === baseOffset,
+      "A split keeps every batch from its point on",
+    );
+    assert(
+      copy.transactions.entries.length ===
+        source.transactions.entries.filter(({ lastOffset }) =>
+          lastOffset >= baseOffset
+        ).length,
+      "A split keeps the aborted transactions of its batches",
+    );
   }
 
   /** A truncation or a recovery rebuilds the producer state from the snapshot at a segment's base offset. */

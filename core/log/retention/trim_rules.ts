@@ -5,8 +5,10 @@ import { KIB, MIB } from "../../platform/base/units.ts";
 
 /** Freeing less is not worth new files and their fsyncs. */
 export const TRIM_MIN_BYTES = 64 * KIB;
-/** Above the segment size of Kafka Streams' repartition topics, which are purged all the time. */
-const COPY_FROM_BYTES = 64 * MIB;
+/** While the disk has space, freeing less is not worth a copy. */
+const COPY_FROM_BYTES = MIB;
+/** Smaller segments soon go as a whole. Kafka Streams' repartition topics, which are purged all the time, have such segments. */
+const LARGE_SEGMENT_BYTES = 64 * MIB;
 /** How many bytes may be copied to free one. */
 const COPY_RATIO = { nearlyFull: 4, otherwise: 1 / 16 } as const;
 
@@ -15,17 +17,23 @@ export interface TrimFacts {
   readonly deletedBytes: number;
   /** The size of its other batches. */
   readonly keptBytes: number;
+  /** The topic's `segment.bytes`. */
+  readonly segmentBytes: number;
   readonly isNearlyFull: boolean;
   /** The largest copy that the disk has space for. */
   readonly copyMaxBytes: number;
 }
 
 export function isWorthTrimming(
-  { deletedBytes, keptBytes, isNearlyFull, copyMaxBytes }: TrimFacts,
+  { deletedBytes, keptBytes, segmentBytes, isNearlyFull, copyMaxBytes }:
+    TrimFacts,
 ): boolean {
   if (deletedBytes < TRIM_MIN_BYTES || keptBytes > copyMaxBytes) return false;
   if (isNearlyFull) return keptBytes <= deletedBytes * COPY_RATIO.nearlyFull;
+  const minBytes = segmentBytes < LARGE_SEGMENT_BYTES
+    ? LARGE_SEGMENT_BYTES
+    : COPY_FROM_BYTES;
   return keptBytes === 0 ||
-    (deletedBytes >= COPY_FROM_BYTES &&
+    (deletedBytes >= minBytes &&
       keptBytes <= deletedBytes * COPY_RATIO.otherwise);
 }

@@ -5,6 +5,22 @@ import { assert } from "../../platform/base/assert.ts";
 import type { Segment } from "./segment.ts";
 import { findFirstIndex } from "../../platform/base/binary_search.ts";
 
+/** The last segments of a log, for reading. */
+export interface SegmentRange extends
+  Pick<
+    SegmentList,
+    | "count"
+    | "first"
+    | "active"
+    | "at"
+    | "all"
+    | "sizeBytes"
+    | "floorIndex"
+    | "endOffset"
+  > {
+  from(index: number): SegmentRange;
+}
+
 /** Segments in ascending order; the last one is active. */
 export class SegmentList {
   readonly #segments: Segment[] = [];
@@ -41,6 +57,16 @@ export class SegmentList {
 
   all(): readonly Segment[] {
     return this.#segments;
+  }
+
+  /** The segments from an index on, as they are now. They still report their changes to this list. */
+  from(index: number): SegmentRange {
+    const range = new SegmentList();
+    for (const segment of this.#segments.slice(index)) {
+      range.#segments.push(segment);
+    }
+    range.#active = this.#active;
+    return range;
   }
 
   /** The size of all `.log` files. */

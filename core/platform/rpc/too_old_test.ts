@@ -70,6 +70,7 @@ const LEFT_OUT: { readonly [why: string]: readonly string[] } = {
     "ListOffsetsRequest.withLagBounds",
     "ListOffsetsRequest.isForDeletion",
     "ListOffsetsRequest.topics.partitions.purgeOffset",
+    "ListOffsetsRequest.topics.partitions.retention",
   ],
   "it only guards against a change of leader under way": [
     "FetchRequest.topics.partitions.currentLeaderEpoch",

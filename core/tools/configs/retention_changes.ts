@@ -13,6 +13,7 @@ import {
   ConfigSource,
   type ConfigSynonym,
 } from "../../client/admin/types.ts";
+import { withUnit } from "../cli/expressions/setting_units.ts";
 import {
   brokerKeysOf,
   describeBrokerDefaults,
@@ -31,6 +32,14 @@ export interface RetentionChange {
   readonly topic: string;
   readonly retentionMs: number | null;
   readonly retentionBytes: number | null;
+  /** The settings afterwards, also those that stay as they are; -1 is no limit. */
+  readonly after: {
+    readonly retentionMs: number;
+    readonly retentionBytes: number;
+    readonly isCompacted: boolean;
+  };
+  /** Set if the change applies to only one broker. */
+  readonly brokerId?: number;
   readonly startsCompaction: boolean;
   readonly wasCompacted: boolean;
   readonly isTiered: boolean;
@@ -127,7 +136,9 @@ async function ofBrokers(
         new Map([...before, ...own]),
         new Map([...after, ...own]),
       )
-    ).slice(0, 1);
+    ).slice(0, 1).map((change) =>
+      name === "" ? change : { ...change, brokerId: ids[0] }
+    );
   });
 }
 
@@ -184,8 +195,15 @@ function compare(
   if (retentionMs === null && retentionBytes === null && !startsCompaction) {
     return [];
   }
+  const limitAfter = (key: string): number =>
+    Number.isSafeInteger(limitOf(after, key)) ? limitOf(after, key) : -1;
   return [{
     topic,
+    after: {
+      retentionMs: limitAfter("retention.ms"),
+      retentionBytes: limitAfter("retention.bytes"),
+      isCompacted: hasPolicy(after, "compact"),
+    },
     retentionMs,
     retentionBytes,
     startsCompaction,
@@ -193,4 +211,33 @@ function compare(
     isTiered: before.get(TIERED_KEY) === "true",
     segmentBytes: Number(before.get(SEGMENT_KEY) ?? NaN),
   }];
+}
+
+/** The limits that become stricter, as settings. */
+export function limitsText(
+  { retentionMs, retentionBytes }: RetentionChange,
+): string {
+  return [
+    ...retentionMs === null
+      ? []
+      : [`retention.ms=${durationText(retentionMs)}`],
+    ...retentionBytes === null
+      ? []
+      : [`retention.bytes=${withUnit("retention.bytes", `${retentionBytes}`)}`],
+  ].join(" with ");
+}
+
+const TIME_UNITS = [["days", 86_400_000], ["hours", 3_600_000], [
+  "minutes",
+  60_000,
+], ["seconds", 1000]] as const;
+
+/** Always shows a unit, because a time in seconds is a common mistake. */
+function durationText(durationMs: number): string {
+  const exact = withUnit("retention.ms", `${durationMs}`);
+  if (exact !== `${durationMs}`) return exact;
+  const unit = TIME_UNITS.find(([, sizeMs]) => durationMs >= 2 * sizeMs);
+  return unit === undefined
+    ? `${exact}ms`
+    : `${exact} (${Math.round(durationMs / unit[1])} ${unit[0]})`;
 }

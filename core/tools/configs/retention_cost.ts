@@ -1,12 +1,23 @@
 // Estimates the records that a change of retention or cleanup policy deletes, on any Kafka.
-// Brokers delete whole segments, which clients cannot see, so some of these records go later.
+// Brokers delete whole segments, so some of these records go later. Only kq brokers report which
+// (`retention_space.ts`).
 
 import type { Admin } from "../../client/admin.ts";
 import type { ConfigChanges } from "../../client/admin/types.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
 import { offerToCancel } from "../cli/confirmation.ts";
-import { boundsOf } from "../groups/groups.ts";
+import {
+  isOnFullDisk,
+  onlineReplicas,
+  type ReplicaEstimate,
+} from "../topics/freed_space.ts";
+import { deletableBounds, lookUp } from "../topics/purge_offsets.ts";
+import {
+  describeRetentionSpace,
+  estimateRetention,
+  startOffsetsOf,
+} from "./retention_space.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
 import { bestEffort } from "../change/best_effort.ts";
 import type { FlagRows } from "../cli/args/flags.ts";
@@ -15,6 +26,7 @@ import { withUnit } from "../cli/expressions/setting_units.ts";
 import { sizesOf } from "../reassignment/placement.ts";
 import {
   affectsRetention,
+  limitsText,
   type RetentionChange,
   stricterRetention,
 } from "./retention_changes.ts";
@@ -57,17 +69,40 @@ export async function warnOfRetention(
 ): Promise<boolean> {
   const relevant = requests.filter(affectsRetention);
   if (relevant.length === 0) return false;
-  const costs = await bestEffort(
+  const found = await bestEffort(
     admin,
     async () => await estimate(admin, await stricterRetention(admin, relevant)),
   );
-  if (costs instanceof Error) {
+  if (found instanceof Error) {
     note(
-      `warning: cannot estimate whether this change deletes records for good: ${costs.message}`,
+      `warning: cannot estimate whether this change deletes records for good: ${found.message}`,
     );
     return true;
   }
-  if (costs.length === 0) return false;
+  const { costs, spaces } = found;
+  if (costs.length > 0) await noteCosts(note, admin, costs);
+  const lines = await bestEffort(
+    admin,
+    () =>
+      Promise.all(
+        spaces.slice(0, LINES_MAX).map(({ change, replicas }) =>
+          describeRetentionSpace(admin, change, replicas)
+        ),
+      ),
+  );
+  if (lines instanceof Error) {
+    note(
+      `warning: cannot estimate the space that this change frees: ${lines.message}`,
+    );
+  } else for (const line of lines) note(line);
+  return costs.length > 0;
+}
+
+async function noteCosts(
+  note: CommandContext["note"],
+  admin: Admin,
+  costs: Cost[],
+): Promise<void> {
   const readers = await readersOf(admin);
   costs.sort((a, b) => countOf(b.ranges) - countOf(a.ranges));
   for (const { topic, text, ranges } of costs.slice(0, LINES_MAX)) {
@@ -86,7 +121,6 @@ export async function warnOfRetention(
       } in ${topicCount} more topics are deleted for good`,
     );
   }
-  return true;
 }
 
 /**
@@ -120,13 +154,21 @@ export async function confirmRetention(
 /** A partition's offsets, and the first offset that its limits keep; NaN where that is unknown. */
 interface Measured extends OffsetRange {
   readonly keptFrom: number;
+  /** The log start offset after the next retention check, if the leader reports it. */
+  readonly nextStart: number | undefined;
+}
+
+interface Estimate {
+  readonly costs: Cost[];
+  /** The topics whose space is worth a line, with the most expired records first. */
+  readonly spaces: { change: RetentionChange; replicas: ReplicaEstimate[] }[];
 }
 
 async function estimate(
   admin: Admin,
   changes: readonly RetentionChange[],
-): Promise<Cost[]> {
-  if (changes.length === 0) return [];
+): Promise<Estimate> {
+  if (changes.length === 0) return { costs: [], spaces: [] };
   const changeOf = new Map(changes.map((change) => [change.topic, change]));
   const partitions = (await admin.describeTopics([...changeOf.keys()])).flatMap(
     ({ partitions, error }) => {
@@ -141,7 +183,7 @@ async function estimate(
   );
   const nowMs = admin.cluster.host.clock.wallMs();
   const [bounds, unexpired, first, logDirs] = await Promise.all([
-    boundsOf(admin, online),
+    deletableBounds(admin, online),
     firstOffsetsAt(admin, online, (topic) => {
       const { retentionMs } = changeOf.get(topic)!;
       return retentionMs === null
@@ -158,6 +200,18 @@ async function estimate(
       ? []
       : ifAvailable(admin.describeLogDirs({ partitions: sized })),
   ]);
+  const replicas = await estimateRetention(
+    admin,
+    changes,
+    onlineReplicas(online.filter((each) => {
+      const { retentionMs, retentionBytes, isTiered } = changeOf.get(
+        each.topic,
+      )!;
+      return (retentionMs ?? retentionBytes) !== null && !isTiered &&
+        bounds.get(partitionKey(each))!.logEnd !== null;
+    })),
+  );
+  const nextStarts = startOffsetsOf(replicas);
   const sizes = sizesOf(logDirs);
   const measured = partitions.map(({ topic, partition }): Measured => {
     const key = partitionKey({ topic, partition });
@@ -177,9 +231,15 @@ async function estimate(
       partition,
       start,
       end,
+      nextStart: nextStarts.get(key),
       keptFrom: Math.min(
         end,
-        Math.max(start, bySize, unexpired.get(key) ?? start),
+        Math.max(
+          start,
+          bySize,
+          unexpired.get(key) ?? start,
+          nextStarts.get(key) ?? start,
+        ),
       ),
     };
   });
@@ -192,7 +252,7 @@ async function estimate(
     ),
   );
   const whole = byTopic(measured);
-  return changes.flatMap((
+  const costs = changes.flatMap((
     change,
   ) => [
     ...costsOf(
@@ -201,6 +261,16 @@ async function estimate(
       deleted.get(change.topic) ?? [],
     ),
   ]);
+  const expiredIn = (topic: string): number =>
+    countOf(deleted.get(topic) ?? []);
+  const spaces = [...byTopic(replicas)]
+    .filter(([topic, own]) =>
+      own.some(isOnFullDisk) ||
+      (expiredIn(topic) > 0 && own.some(({ estimate }) => estimate !== null))
+    )
+    .sort(([a], [b]) => expiredIn(b) - expiredIn(a))
+    .map(([topic, replicas]) => ({ change: changeOf.get(topic)!, replicas }));
+  return { costs, spaces };
 }
 
 function isKnown({ start, end }: OffsetRange): boolean {
@@ -221,7 +291,7 @@ async function firstOffsetsAt(
     const timestampMs = timeOf(topic);
     return timestampMs === null ? [] : [{ topic, partition, timestampMs }];
   });
-  const found = queries.length === 0 ? [] : await admin.listOffsets(queries);
+  const found = queries.length === 0 ? [] : await lookUp(admin, queries);
   return new Map(
     found.map((
       each,
@@ -236,7 +306,7 @@ async function firstOffsetsAt(
 function* costsOf(
   change: RetentionChange,
   partitions: readonly Measured[],
-  ranges: readonly OffsetRange[],
+  ranges: readonly Measured[],
 ): Iterable<Cost> {
   const { topic } = change;
   const known = partitions.filter(isKnown);
@@ -244,11 +314,34 @@ function* costsOf(
   const hasGaps = change.wasCompacted &&
     ranges.some(({ offsets }) => offsets === undefined);
   if (countOf(ranges) > 0) {
-    const records = recordCount(countOf(ranges));
+    const total = countOf(ranges);
+    const about = (count: number): string =>
+      `${hasGaps ? "up to" : "about"} ${recordCount(count)}`;
+    const isReported = ranges.every(({ nextStart }) => nextStart !== undefined);
+    const later = isReported
+      ? ranges.reduce(
+        (sum, range) => sum + recordsIn(range, range.nextStart),
+        0,
+      )
+      : 0;
     const text = known.some(({ keptFrom }) => Number.isNaN(keptFrom))
-      ? `${limits} may delete up to ${records} for good, whose size or age cannot be read`
-      : `${limits} deletes ${hasGaps ? "up to" : "about"} ${records} for good`;
-    yield { topic, ranges, text: text + segmentCaveat(change) };
+      ? `may delete up to ${
+        recordCount(total)
+      } for good, whose size or age cannot be read`
+      : later === 0
+      ? `deletes ${about(total)} for good`
+      : `deletes ${
+        later === total ? "no records" : about(total - later)
+      } at first, and ${
+        about(later)
+      } for good when the rest of their segments is past the limit`;
+    yield {
+      topic,
+      ranges,
+      text: `${limits} ${text}${
+        isReported ? "" : segmentCaveat(change, known)
+      }`,
+    };
   }
   if (change.startsCompaction && countOf(known) > 0) {
     yield {
@@ -270,41 +363,21 @@ function* costsOf(
   }
 }
 
-/** A size limit below the segment size may free no space for a long time. */
+/** For brokers that report no estimate: a limit that ends inside a segment may free no space for a long time. */
 function segmentCaveat(
-  { retentionBytes, segmentBytes }: RetentionChange,
+  { retentionMs, retentionBytes, segmentBytes }: RetentionChange,
+  partitions: readonly Measured[],
 ): string {
-  return retentionBytes !== null && retentionBytes < segmentBytes
-    ? `, but only in whole segments of up to ${
+  const mayEndInside = retentionMs === null
+    ? retentionBytes! < segmentBytes
+    : segmentBytes > 0 && partitions.some(({ start, keptFrom, end }) =>
+      start < keptFrom && keptFrom < end
+    );
+  return mayEndInside
+    ? `, but usually in whole segments of up to ${
       withUnit("segment.bytes", `${segmentBytes}`)
     } (segment.bytes), so it may free no space now`
     : "";
-}
-
-function limitsText({ retentionMs, retentionBytes }: RetentionChange): string {
-  return [
-    ...retentionMs === null
-      ? []
-      : [`retention.ms=${durationText(retentionMs)}`],
-    ...retentionBytes === null
-      ? []
-      : [`retention.bytes=${withUnit("retention.bytes", `${retentionBytes}`)}`],
-  ].join(" with ");
-}
-
-const TIME_UNITS = [["days", 86_400_000], ["hours", 3_600_000], [
-  "minutes",
-  60_000,
-], ["seconds", 1000]] as const;
-
-/** Always shows a unit, because a time in seconds is a common mistake. */
-function durationText(durationMs: number): string {
-  const exact = withUnit("retention.ms", `${durationMs}`);
-  if (exact !== `${durationMs}`) return exact;
-  const unit = TIME_UNITS.find(([, sizeMs]) => durationMs >= 2 * sizeMs);
-  return unit === undefined
-    ? `${exact}ms`
-    : `${exact} (${Math.round(durationMs / unit[1])} ${unit[0]})`;
 }
 
 function countOf(ranges: readonly OffsetRange[]): number {

@@ -71,11 +71,11 @@ export async function describeImpact(
   const counted = await withRecordOffsets(
     admin,
     doomed.map(({ beforeOffset = -1, ...place }) => {
-      const { start, end } = bounds.get(partitionKey(place))!;
+      const { start, end, logEnd } = bounds.get(partitionKey(place))!;
       return {
         ...place,
         start: start ?? NaN,
-        end: beforeOffset < 0 ? end ?? NaN : beforeOffset,
+        end: beforeOffset < 0 ? logEnd ?? end ?? NaN : beforeOffset,
       };
     }),
   );

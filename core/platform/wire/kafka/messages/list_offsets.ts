@@ -47,6 +47,18 @@ export const listOffsetsRequest = message({
               default: -1,
               ignorable: true,
             },
+            /** kq's own, with `purgeOffset`: the estimate includes a retention check with these settings. */
+            retention: {
+              since: 6,
+              tag: KQ_TAG + 1,
+              ignorable: true,
+              struct: {
+                isApplied: { type: "bool", default: false },
+                isCompacted: { type: "bool", default: false },
+                retentionMs: { type: "int64", default: -1 },
+                retentionBytes: { type: "int64", default: -1 },
+              },
+            },
           },
         },
       },
@@ -91,7 +103,7 @@ export const listOffsetsResponse = message({
               tag: KQ_TAG + 1,
               default: -1,
             },
-            /** The state of the leader's log, and the fields of `PurgeEstimate`. */
+            /** The state of the replica's log, and fields of `DeletionEstimate`. */
             purge: {
               since: 6,
               tag: KQ_TAG + 2,
@@ -101,6 +113,15 @@ export const listOffsetsResponse = message({
                 freedBytes: { type: "int64", default: -1 },
                 nextOffset: { type: "int64", default: -1 },
                 nextFreedBytes: { type: "int64", default: -1 },
+                // kq 0.13 omits the tagged fields, and ignores `retention`.
+                startOffset: {
+                  type: "int64",
+                  since: 6,
+                  tag: KQ_TAG,
+                  default: -1,
+                },
+                isNearlyFull: { ...kqFlag, since: 6, tag: KQ_TAG + 1 },
+                isGrowing: { ...kqFlag, since: 6, tag: KQ_TAG + 2 },
               },
             },
           },

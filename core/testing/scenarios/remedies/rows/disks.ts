@@ -12,11 +12,16 @@ const WAIT = "kq wait cluster --healthy --for 30m";
 const DISK_BYTES = 40 * MIB;
 const VALUE = "x".repeat(50_000);
 
-function records(count: number, timestamp: number): string {
+function records(
+  count: number,
+  timestamp: number,
+  keyCount = Infinity,
+): string {
   return Array.from(
     { length: count },
     (_, index) =>
-      JSON.stringify({ key: `${index}`, value: VALUE, timestamp }) + "\n",
+      JSON.stringify({ key: `${index % keyCount}`, value: VALUE, timestamp }) +
+      "\n",
   ).join("");
 }
 
@@ -24,7 +29,12 @@ function records(count: number, timestamp: number): string {
 async function fill(
   site: Site,
   operator: Operator,
-  { full = THREE, layout = "--partitions 6", oldCount = 0 } = {},
+  {
+    full = THREE,
+    layout = "--partitions 6",
+    oldCount = 0,
+    keyCount = Infinity,
+  } = {},
 ): Promise<void> {
   for (const id of THREE) {
     await site.machines.resizeDisk(
@@ -41,7 +51,9 @@ async function fill(
     await site.kq(produce, { stdin: records(oldCount, nowMs - 2 * HOUR_MS) });
     await site.produce("clicks");
   }
-  await site.tryKq(produce, { stdin: records(900 - oldCount, nowMs) });
+  await site.tryKq(produce, {
+    stdin: records(900 - oldCount, nowMs, keyCount),
+  });
   await operator.sees(
     "kq cluster health",
     /is nearly full, and takes no more records/,
@@ -53,12 +65,16 @@ async function fill(
 }
 
 /** No node restarts before this has returned. */
-async function untilFreed(site: Site, operator: Operator): Promise<void> {
+async function untilFreed(
+  site: Site,
+  operator: Operator,
+  ids = THREE,
+): Promise<void> {
   await operator.follows(WAIT);
   await site.produce("orders");
   const { machines } = site;
   await site.until("most of every disk is free", () =>
-    THREE.every((id) => {
+    ids.every((id) => {
       const space = machines.hostOf(id).disk.space(machines.dataPath(id));
       return space.freeBytes > 0.6 * space.totalBytes;
     }));
@@ -120,11 +136,28 @@ export const diskRemedies: readonly Remedy[] = [
         await site.kq("consume clicks --until-end -n 1"),
         `${site.acknowledged.get("clicks")![0]}\n`,
       );
-      const [larger] =
-        /kq topic purge clicks:0 .*(?= would free 45 MB more, and delete all records)/
+      const [, larger, size] =
+        /(kq topic purge clicks:0 .*) would free ([\d.]+ MB) more on broker 3, and delete up to/
           .exec(output)!;
       site.acknowledged.delete("clicks");
-      match(await operator.follows(larger, { add: "--yes" }), /frees 45 MB/);
+      ok(
+        (await operator.follows(larger, { add: "--yes" })).includes(
+          `${size} on broker 3`,
+        ),
+      );
+      await untilFreed(site, operator, [3]);
+    },
+  },
+  {
+    name: "a compacted topic fills all disks: compact it",
+    sections: [FULL],
+    run: async (site, operator) => {
+      await fill(site, operator, {
+        layout:
+          "--partitions 1 -c cleanup.policy=compact -c min.cleanable.dirty.ratio=1",
+        keyCount: 5,
+      });
+      await operator.follows("kq compact clicks");
       await untilFreed(site, operator);
     },
   },
