@@ -28,6 +28,7 @@ import { lossWarning } from "../../core/tools/change/undo.ts";
 import { nameList } from "../../core/tools/cli/item_errors.ts";
 import { canTakeReplicas } from "../../core/replication/metadata/broker_eligibility.ts";
 import { brokerList } from "../../core/replication/metadata/replica_logs.ts";
+import { nodeChangeGoal } from "../../core/tools/nodes/node_goal.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import {
   leaderlessOf,
@@ -51,12 +52,17 @@ interface Drain {
   readonly successors?: readonly number[];
 }
 
-/** @throws {ExitError} If the other brokers cannot take the replicas. */
+/**
+ * @param removal Given if the brokers leave for good. The plan then also separates racks and evens out leaders.
+ * @throws {ExitError} If the other brokers cannot take the replicas.
+ */
 export function planDrain(
   placement: Placement,
   ids: readonly number[],
-  successors: readonly number[] = [],
+  removal?: { readonly successors: readonly number[] },
 ): MovePlan {
+  const successors = removal?.successors ?? [];
+  const holders = knownBrokers(placement).filter((id) => !ids.includes(id));
   const idle = placement.statuses.find((each) =>
     ![...ids, ...successors].includes(each.id) && !canTakeReplicas(each) &&
     canTakeReplicas(each, true)
@@ -66,12 +72,9 @@ export function planDrain(
       planReassignment(
         placement.partitions,
         withNamedTargets(placement, successors),
-        {
-          holders: knownBrokers(placement).filter((id) => !ids.includes(id)),
-          replicationFactor: null,
-          even: successors,
-          evenTopics: successors.length > 0,
-        },
+        removal === undefined
+          ? { holders, replicationFactor: null, even: [] }
+          : nodeChangeGoal(holders, successors),
       ),
     idle === undefined
       ? "start another broker first, or lower the replication factor with kq topic alter TOPIC --replication-factor N; " +
@@ -158,7 +161,7 @@ async function awaitLeaders(
     const placement = await readPlacement(admin);
     const leaderless = leaderlessOf(placement, ids);
     if (leaderless.length === 0) return placement;
-    if (isFirst) note(`waiting: ${leaderlessText(leaderless)}`);
+    if (isFirst) note(`waiting: ${leaderlessText(placement, leaderless)}`);
     await sleep(host.clock, LEADER_POLL_MS);
   }
   throw new ExitError(ExitCode.INTERRUPTED);

@@ -48,6 +48,8 @@ export interface PlanFlags {
   readonly output: OutputFormat;
   /** This command without its flags, for messages. */
   readonly again: string;
+  /** The advice after an interruption, if canceling the reassignments is not enough. */
+  readonly cancel?: string;
   /** True if the plan may replace reassignments in progress. */
   readonly isAdditional?: boolean;
 }
@@ -118,6 +120,7 @@ export async function runPlan(
     isDetached: flags.detach,
     output: flags.output,
     again: flags.again,
+    cancel: flags.cancel,
     effects,
   });
 }

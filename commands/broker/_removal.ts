@@ -25,7 +25,10 @@ import {
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
-import { isOnline } from "../../core/tools/reassignment/placement.ts";
+import {
+  isOnline,
+  knownBrokers,
+} from "../../core/tools/reassignment/placement.ts";
 import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { runningBrokers, withFurtherBrokers } from "./_node_brokers.ts";
 import { Effects } from "../../core/tools/change/effects.ts";
@@ -64,6 +67,11 @@ import { remainingTasks } from "./_removal_tasks.ts";
 export const removalFlags = {
   throttle: moveFlags.throttle,
   concurrency: moveFlags.concurrency,
+  yes: {
+    kind: "switch",
+    short: "y",
+    doc: "Accepted for scripts; this command does not ask for confirmation",
+  },
   ...dryRunFlags,
   ...outputFlags,
   ...connectionFlags,
@@ -105,7 +113,14 @@ export function removeNodes(
       ...goal,
       facts,
       plan,
-      flags: { ...flags, rate, again, detach: false, isAdditional: true },
+      flags: {
+        ...flags,
+        rate,
+        again,
+        cancel: `to undo the removal: kq broker add ${named.ids}`,
+        detach: false,
+        isAdditional: true,
+      },
     };
     return await (flags["dry-run"] ? preview : execute)(
       context,
@@ -169,7 +184,7 @@ function planMoves(facts: RemovalFacts, goal: RemovalGoal): MovePlan {
       ? { ...each, isFixed: false }
       : each
   );
-  return planDrain({ ...facts.placement, partitions }, ids, successors);
+  return planDrain({ ...facts.placement, partitions }, ids, { successors });
 }
 
 async function preview(
@@ -223,6 +238,9 @@ async function execute(
     removal,
     `removed ${brokerList(removal.ids)}; left to do:`,
   );
+  context.note(
+    `to bring it back, run kq broker add ${removal.ids} while it is running`,
+  );
   return ExitCode.DONE;
 }
 
@@ -244,7 +262,11 @@ async function runStep(
     case "move": {
       const isKq = remembersRemovals(facts) ||
         await setAcceptsReplicas(admin, ids, false, effects);
-      await finishEarlierElections(admin, placement, successors);
+      await finishEarlierElections(
+        admin,
+        placement,
+        knownBrokers(placement).filter((id) => !ids.includes(id)),
+      );
       const moved = await moveReplicasOff(context, admin, {
         ids,
         successors,

@@ -7,12 +7,23 @@ import {
   listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
+import {
+  planAddition,
+  withoutOutdated,
+} from "../../core/tools/nodes/addition_plan.ts";
+import {
+  awaitGrowth,
+  awaitVoter,
+  readGrowingTopics,
+} from "../../core/tools/nodes/addition_waits.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { nameList } from "../../core/tools/cli/item_errors.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import {
   clearEarlierThrottles,
   dryRunFlag,
+  finishEarlierElections,
   planUndo,
   previewPlan,
   runPlan,
@@ -25,10 +36,8 @@ import {
 import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
-  arrivingAt,
   knownBrokers,
   readPlacement,
-  withNamedTargets,
 } from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 import { brokersArgument, runningBrokers } from "./_node_brokers.ts";
@@ -43,9 +52,14 @@ import { brokerList } from "../../core/replication/metadata/replica_logs.ts";
 
 export default command({
   details: `
-    Reassigns replicas from the most loaded brokers to a new broker until it has an equal share; no
-    other replicas move. The leaders of each topic are spread evenly. The broker must be running.
-    A drained or removed broker becomes eligible for new topics again.`,
+    Reassigns replicas from the most loaded brokers to a new broker until it has an equal share.
+    Other replicas move only if they share a rack. The leaders of each topic are spread evenly. The
+    broker must be running. Internal topics that need more replicas are left to the controller, and
+    the command waits for them.
+
+    It also reverses kq broker drain and kq broker remove. The broker becomes eligible for new
+    topics again, and keeps the replicas that a removal has not finished moving. With
+    controller.quorum.auto.join.enable, a removed controller becomes a voter again.`,
   args: [brokersArgument],
   flags: {
     ...moveFlags,
@@ -66,21 +80,20 @@ export default command({
     const rate = parseThrottle(flags.throttle);
     return await withAdmin(context, flags, async (admin) => {
       await incompleteIfHidden(context, admin, "topics");
+      const ids = runningBrokers(context, await readPlacement(admin), named);
+      // In this order, a topic that finishes growing in between is not planned with its old replicas.
+      const growing = await readGrowingTopics(admin, ids[0]);
       const placement = await readPlacement(admin);
-      const ids = runningBrokers(context, placement, named);
-      const plan = withPlanErrors(() =>
-        planReassignment(
-          placement.partitions,
-          withNamedTargets(placement, ids),
-          {
-            holders: knownBrokers(placement),
-            replicationFactor: null,
-            even: ids,
-            evenTopics: true,
-          },
-        )
+      const addition = withPlanErrors(() =>
+        planAddition(placement, ids, growing)
       );
-      const begun = arrivingAt(placement, ids);
+      if (growing.size > 0) {
+        context.note(
+          `the controller is replicating ${
+            nameList([...growing])
+          } to more brokers by itself`,
+        );
+      }
       const rejoin = clearingOf(placement, "removed", ids);
       const subject = `the removal of ${brokerList(rejoin.ids)}`;
       return await runChange(context, admin, flags, {
@@ -89,7 +102,7 @@ export default command({
             undoOf(subject, markUndo(rejoin)),
             await planUndo(
               admin,
-              { plan, begun },
+              addition,
               { ids, isOpen: true },
               flags,
             ),
@@ -97,30 +110,48 @@ export default command({
         confirm: () => context.stopIfIncomplete(),
         run: async (isDryRun, effects) => {
           if (isDryRun) {
-            return await previewPlan(context, admin, plan, { ...flags, rate });
+            return await previewPlan(context, admin, addition.plan, {
+              ...flags,
+              rate,
+            });
           }
           const isKq = await setAcceptsReplicas(admin, ids, true, effects);
           if (rejoin.ids.length > 0) {
             await effects.track([subject], () => changeMark(admin, rejoin));
-            context.note(
-              `${
-                brokerList(rejoin.ids)
-              }: no longer removed; if the node was a voter, restart it or run kafka-metadata-quorum.sh add-controller`,
-            );
+            context.note(`${brokerList(rejoin.ids)}: no longer removed`);
           }
-          if (plan.moves.length + begun.length === 0) {
+          // The controller may use a broker as soon as its marks are cleared.
+          const taken = await readGrowingTopics(admin, ids[0], isKq);
+          const left = withoutOutdated(
+            addition,
+            await readPlacement(admin),
+            taken,
+          );
+          const hasMoves = left.plan.moves.length + left.begun.length > 0;
+          if (!hasMoves) {
             context.note(
               `broker ${ids.join(", ")}: already has its share of replicas`,
             );
-            return await clearEarlierThrottles(context, admin, ids);
           }
-          const exitCode = await runPlan(context, admin, { plan, begun }, {
-            ...flags,
-            rate,
-            again: `kq broker add ${text}`,
-          }, effects);
-          if (!isKq && !flags.detach) {
+          const exitCode = !hasMoves
+            ? ExitCode.DONE
+            : await runPlan(context, admin, left, {
+              ...flags,
+              rate,
+              again: `kq broker add ${text}`,
+              isAdditional: true,
+            }, effects);
+          if (!hasMoves || (!isKq && !flags.detach)) {
             await clearEarlierThrottles(context, admin, ids);
+          }
+          if (exitCode === ExitCode.DONE && !flags.detach) {
+            await awaitGrowth(context, admin, ids[0]);
+            const grown = await readPlacement(admin);
+            await finishEarlierElections(admin, grown, knownBrokers(grown));
+          }
+          for (const id of rejoin.ids) {
+            const task = await awaitVoter(admin, id);
+            if (task !== null) context.note(`warning: ${task}`);
           }
           return exitCode;
         },

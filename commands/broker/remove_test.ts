@@ -78,8 +78,6 @@ Deno.test("replace removes a dead node completely, and the node stays out when i
     await kq("cluster health");
 
     await kq("broker add 3");
-    await stop(world, 3);
-    await world.start([3]);
     deepEqual(await holders(nodes, "orders"), [1, 2, 3, 4, 5]);
     deepEqual(voters(world), [1, 2, 3, 4, 5]);
     equal((await kq("consume orders --count")).stdout, "3\n");
@@ -106,7 +104,11 @@ Deno.test("remove changes nothing if it would lose records or the quorum", () =>
     world.kill(4);
     for (
       const [line, exitCode, reason] of [
-        ["remove 4", 3, /without a leader .*single-0.*start broker 4/],
+        [
+          "remove 4",
+          3,
+          /without a leader .*single-0.*start broker 4.* delete single(?!.*unclean)/,
+        ],
         ["remove 2,3", 3, /majority of the remaining voters/],
         ["remove 3", 3, /needs 3 replicas/],
         ["remove 9", 4, /does not exist/],
@@ -140,6 +142,59 @@ Deno.test("remove continues after an interruption, and redirects a move to a nod
     deepEqual(voters(world), [1, 2, 4]);
     equal((await kq("consume large --count")).stdout, "6\n");
   }));
+
+Deno.test("add reverses a removal, whether it was interrupted or is complete", () =>
+  withFourNodes(async (nodes) => {
+    const { world, kq } = nodes;
+    await kq("topic create large --replica-assignment 1:2:3");
+    for (let count = 0; count < 6; count++) {
+      await kq("produce large -z none", { stdin: `${"x".repeat(600_000)}\n` });
+    }
+    const { stderr } = await kq("broker remove 3 --throttle 10kB/s", {
+      interruptAfterMs: 5000,
+      exitCode: 130,
+    });
+    doesNotMatch(stderr, /reassign cancel/);
+    await kq(/to undo the removal: kq (.*)/.exec(stderr)![1]);
+    deepEqual(await holders(nodes, "large"), [1, 2, 3]);
+    doesNotMatch((await kq("broker list --all")).stdout, /removed/);
+
+    await kq("broker remove 3 --yes");
+    deepEqual(voters(world), [1, 2, 4]);
+    doesNotMatch((await kq("broker add 3")).stderr, /warning/);
+    deepEqual(voters(world), [1, 2, 3, 4]);
+    deepEqual(
+      (await nodes.settled("orders")).map(({ leader }) => leader).sort(),
+      [1, 2, 3, 4],
+    );
+    await kq("cluster health");
+    equal((await kq("consume large --count")).stdout, "6\n");
+  }));
+
+Deno.test("add leaves growing internal topics to the controller, and waits for them", () =>
+  withCombinedNodes(3, async ({ world, kq }) => {
+    await kq("broker remove 2,3");
+    await kq("topic create orders --partitions 6 --replication-factor 1");
+    await kq("offset reset g --topic orders --to-earliest --execute");
+    const partitionsOf = (topic: string) =>
+      world.broker(3).cluster.image.topics.get(topic)!.partitions;
+    await kq("broker add 2");
+    ok(
+      partitionsOf("__consumer_offsets").every(({ replicas }) =>
+        replicas.length < 3
+      ),
+    );
+    await kq("broker add 3");
+    ok(partitionsOf("__consumer_offsets").every(({ isr }) => isr.length === 3));
+    deepEqual(partitionsOf("orders").map(({ leader }) => leader).sort(), [
+      1,
+      1,
+      2,
+      2,
+      3,
+      3,
+    ]);
+  }, () => ({ "offsets.topic.num.partitions": 30 })));
 
 Deno.test("replace elects the leaders of moves that ended after an interruption", () =>
   withFourNodes(async ({ world, kq, settled }) => {

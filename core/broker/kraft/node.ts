@@ -25,7 +25,7 @@ import { WaitLog } from "./wait_log.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { hasBrokerData, storedClusterId } from "./storage.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
-import { joinVoters } from "./voter_join.ts";
+import { joinVoters, rejoinAfterRemoval } from "./voter_join.ts";
 
 const POLL_MS = 100;
 const TOOL_TIMEOUT_MS = 30_000;
@@ -184,6 +184,7 @@ export class KraftNode {
     await controller.start(program);
     const { nodeId, staticVoters } = this.#context.settings;
     if (staticVoters !== null) return;
+    rejoinAfterRemoval(controller, this.quorum);
     if (controller.voters!.some(({ id }) => id === nodeId)) {
       updateVoterAddress(controller, this.quorum).catch(controller.fail);
       return;

@@ -14,7 +14,7 @@ import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
 import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import type { ControllerQuorum } from "../common/metadata_quorum.ts";
 import type { KraftController } from "./kraft_controller.ts";
-import { isRemovedNode } from "./removed_node.ts";
+import { isRemovedNode, watchRemoval } from "./removed_node.ts";
 import { hasBrokerData } from "./storage.ts";
 import { WaitLog } from "./wait_log.ts";
 
@@ -53,7 +53,7 @@ export async function joinVoters(
       ignoresRemoval ??= isNew && isRemoved;
       if (isRemoved && !ignoresRemoval) {
         logger(
-          `${subject}: this node was removed from the cluster. To rejoin, run kq broker add ${nodeId}, and restart the node`,
+          `${subject}: this node was removed from the cluster. To rejoin, run kq broker add ${nodeId}`,
           WARN,
         );
         return true;
@@ -78,6 +78,25 @@ export async function joinVoters(
     );
   };
   if (!await attempt()) repeat().catch(controller.fail);
+}
+
+/** Lets a running node become a voter again when `kq broker add` reverses its removal. */
+export function rejoinAfterRemoval(
+  controller: KraftController,
+  quorum: ControllerQuorum,
+): void {
+  const { settings: { nodeId }, logger } = controller.context;
+  watchRemoval(controller.znodes, nodeId, {
+    onReturn: () => {
+      if (controller.voters!.some(({ id }) => id === nodeId)) return;
+      joinVoters(controller, quorum).catch(controller.fail);
+    },
+    onError: ({ message }) =>
+      logger(
+        `Controller ${nodeId} cannot read removed.brokers: ${message}`,
+        WARN,
+      ),
+  });
 }
 
 /** @throws {KafkaError} If the node has not become a voter. */

@@ -97,10 +97,10 @@ export class Chains {
   }
 
   /**
-   * Moves units in a cycle if that lowers the total cost.
+   * Moves units in a cycle, or along a chain, if that lowers the total cost.
    *
-   * @param mayTake Whether a holder may end up with one more, and another one (`mayGive`)
-   * with one less for it.
+   * @param mayTake Whether a holder may be the end of a chain, and so gain a unit.
+   * @param mayGive Whether a holder may be the start of a chain, and so lose a unit.
    * @returns False if the cost cannot be lowered any more.
    */
   save(

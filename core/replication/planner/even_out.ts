@@ -55,6 +55,32 @@ export function evenOut(
   }
 }
 
+/**
+ * For shares that `evenOut` cannot reach: moves units until no chain leads to a broker with at least two fewer.
+ *
+ * @param held As for `evenOut`.
+ */
+export function level(
+  units: Units,
+  held: readonly number[],
+  brokers: readonly number[],
+): void {
+  for (let hasMoved = true; hasMoved;) {
+    hasMoved = false;
+    const chains = new Chains(units);
+    for (const source of brokers.toSorted((a, b) => held[b] - held[a])) {
+      for (;;) {
+        const sinks = brokers.filter((sink) => held[sink] < held[source] - 1)
+          .sort((a, b) => held[a] - held[b]);
+        if (
+          sinks.length === 0 || chains.shift([source], sinks, () => 1) === 0
+        ) break;
+        hasMoved = true;
+      }
+    }
+  }
+}
+
 /** There is little to save: the placement before the chains was nearly the cheapest. */
 const SAVED_MAX = 500;
 

@@ -25,6 +25,8 @@ export class Layout implements Units {
   readonly held: number[];
   readonly bytes: number[];
   readonly #arriving: number[];
+  /** By partition; the partitions of a topic share one array. */
+  readonly #topicHeld: number[][];
   readonly #placeOf: readonly number[];
   /** By broker: the first broker of its node. */
   readonly #nodeOf: readonly number[];
@@ -68,8 +70,13 @@ export class Layout implements Units {
         now: [...before],
       };
     });
-    for (const { before, source } of this.partitions) {
+    const ofTopic = new Map(
+      [...this.byTopic().keys()].map((topic) => [topic, brokers.map(() => 0)]),
+    );
+    this.#topicHeld = partitions.map(({ topic }) => ofTopic.get(topic)!);
+    for (const [index, { before, source }] of this.partitions.entries()) {
       for (const broker of before) {
+        this.#topicHeld[index][broker]++;
         this.held[broker]++;
         this.bytes[broker] += source.sizeBytes;
       }
@@ -134,13 +141,17 @@ export class Layout implements Units {
     return Number(isNew) - Number(!before.includes(from));
   }
 
-  /** Whether moving a replica keeps the partition within its limit per failure domain, and on as many nodes. */
+  /** Whether moving a replica keeps the partition within its limit per failure domain, and in as many domains and nodes. */
   #isApart(index: number, from: number, to: number): boolean {
     if (this.#nodeOf[to] === this.#nodeOf[from]) return true;
     if (this.onNode(index, to) >= this.onNode(index, from)) return false;
     const place = this.#placeOf[to];
     if (place === this.#placeOf[from]) return true;
-    return this.inPlace(index, place) < this.partitions[index].limit;
+    return this.inPlace(index, place) <
+      Math.min(
+        this.partitions[index].limit,
+        this.inPlace(index, this.#placeOf[from]),
+      );
   }
 
   /** How many replicas of a partition are in a failure domain. */
@@ -161,6 +172,20 @@ export class Layout implements Units {
     return count;
   }
 
+  /** Whether a partition keeps a replica on an offline broker, whose rack is unknown. */
+  hasOfflineReplica(index: number): boolean {
+    const { now, source } = this.partitions[index];
+    return now.some((broker) =>
+      !this.brokers[broker].isLive &&
+      !source.isr.includes(this.brokers[broker].id)
+    );
+  }
+
+  /** By broker: how many replicas of a partition's topic it has. */
+  heldOfTopic(index: number): readonly number[] {
+    return this.#topicHeld[index];
+  }
+
   hasSpace(index: number, broker: number): boolean {
     return this.#arriving[broker] + this.partitions[index].source.sizeBytes <=
       this.brokers[broker].spaceBytes;
@@ -174,6 +199,7 @@ export class Layout implements Units {
   add(index: number, broker: number): void {
     const { now, before, source } = this.partitions[index];
     now.push(broker);
+    this.#topicHeld[index][broker]++;
     this.held[broker]++;
     this.bytes[broker] += source.sizeBytes;
     if (!before.includes(broker)) this.#arriving[broker] += source.sizeBytes;
@@ -183,6 +209,7 @@ export class Layout implements Units {
     const partition = this.partitions[index];
     const { before, source } = partition;
     partition.now = partition.now.filter((each) => each !== broker);
+    this.#topicHeld[index][broker]--;
     this.held[broker]--;
     this.bytes[broker] -= source.sizeBytes;
     if (!before.includes(broker)) this.#arriving[broker] -= source.sizeBytes;

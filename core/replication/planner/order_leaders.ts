@@ -1,17 +1,17 @@
 // Chooses the preferred leaders, the first replica of each list. Reordering moves no
 // data, so leaders are spread evenly, with as few changes as possible.
 
-import { BARRED } from "./chains.ts";
-import { evenOut } from "./even_out.ts";
+import { BARRED, type Units } from "./chains.ts";
+import { evenOut, level } from "./even_out.ts";
 import type { Share } from "./fair_shares.ts";
-import type { Layout } from "./layout.ts";
+import type { Layout, Placed } from "./layout.ts";
 
 /**
  * Orders the replicas of partitions.
  *
  * @param indexes The partitions that may be reordered.
  * @param balanced The brokers that may replace a preferred leader that keeps its replica.
- * @param evenTopics Whether to even out each topic of the balanced brokers first, which may reorder all its partitions.
+ * @param evenTopics Whether to even out each topic first, which may reorder all its partitions.
  */
 export function orderLeaders(
   layout: Layout,
@@ -40,6 +40,11 @@ export function orderLeaders(
         !balanced.includes(broker),
     )
   );
+  const demoted = evenTopics ? demotedByTopic(layout) : null;
+  const isDemoted = (index: number, broker: number): boolean =>
+    !balanced.includes(broker) &&
+    demoted !== null &&
+    demoted.get(partitions[index].source.topic)!.has(broker);
   /** By partition: the replicas that may become its preferred leader. */
   const eligible: (readonly number[])[] = partitions.map(() => []);
   for (const index of indexes) {
@@ -50,6 +55,10 @@ export function orderLeaders(
       reluctance[broker] === least &&
         (!now.includes(before[0]) || balanced.includes(broker))
     );
+    const undemoted = eligible[index].filter((broker) =>
+      !isDemoted(index, broker)
+    );
+    if (undemoted.length > 0) eligible[index] = undemoted;
     const inSync = eligible[index].find((broker) =>
       source.isr.includes(layout.brokers[broker].id)
     );
@@ -61,21 +70,9 @@ export function orderLeaders(
     leaders[index] = leader;
   }
   const totalShares = leaderShares(layout, led);
-  // A demoted broker still leads its only replicas and later topics, so each topic is judged by itself.
-  const topicLeaders = new Map(
-    [...evenTopics ? layout.byTopic() : []].map(([topic, some]) => [
-      topic,
-      new Set([
-        ...balanced,
-        ...some.flatMap((
-          index,
-        ) => [partitions[index].before[0], leaders[index]]),
-      ]),
-    ]),
-  );
   const mayLead = (index: number, broker: number): boolean =>
-    totalShares[broker] !== null &&
-    topicLeaders.get(partitions[index].source.topic)!.has(broker);
+    totalShares[broker] !== null && reluctance[broker] === 0 &&
+    !isDemoted(index, broker);
   /** By partition: how many partitions of its topic each broker leads, if that has been evened out. */
   const topicLed: (number[] | undefined)[] = partitions.map(() => undefined);
   const spread = (
@@ -83,50 +80,55 @@ export function orderLeaders(
     counts: readonly number[],
     shares: readonly (Share | null)[],
     mayPass: (index: number, from: number, to: number) => boolean,
-  ): void =>
-    evenOut(
+  ): void => {
+    const units: Units = {
+      holderCount: layout.holderCount,
+      of: (broker) => some.filter((index) => leaders[index] === broker),
+      holdersOf: (index) => [leaders[index]],
+      cost: (index, from, to) => {
+        if (leaders[index] !== from || !mayPass(index, from, to)) {
+          return BARRED;
+        }
+        const [first] = partitions[index].before;
+        return Number(to !== first) - Number(from !== first);
+      },
+      pass: (index, from, to) => {
+        leaders[index] = to;
+        for (const each of [led, topicLed[index]]) {
+          if (each === undefined) continue;
+          each[from]--;
+          each[to]++;
+        }
+      },
+    };
+    evenOut(units, counts, shares);
+    if (!evenTopics) return;
+    // Without prices, no cheap cycle can hide a chain.
+    level(
       {
-        holderCount: layout.holderCount,
-        of: (broker) => some.filter((index) => leaders[index] === broker),
-        holdersOf: (index) => [leaders[index]],
-        cost: (index, from, to) => {
-          if (leaders[index] !== from || !mayPass(index, from, to)) {
-            return BARRED;
-          }
-          const [first] = partitions[index].before;
-          return Number(to !== first) - Number(from !== first);
-        },
-        pass: (index, from, to) => {
-          leaders[index] = to;
-          for (const each of [led, topicLed[index]]) {
-            if (each === undefined) continue;
-            each[from]--;
-            each[to]++;
-          }
-        },
+        ...units,
+        cost: (index, from, to) =>
+          units.cost(index, from, to) === BARRED ? BARRED : 0,
       },
       counts,
-      shares,
+      shares.flatMap((share, broker) => share === null ? [] : [broker]),
     );
+  };
+  const moved = new Set(indexes);
   const mayReorder = (index: number, from: number, to: number): boolean => {
     const { now, source } = partitions[index];
     return !source.isFixed && source.leader >= 0 && now.includes(to) &&
-      mayLead(index, from) && mayLead(index, to) && reluctance[to] === 0;
+      totalShares[from] !== null && mayLead(index, to) &&
+      (moved.has(index) || !layout.hasOfflineReplica(index));
   };
-  const topics = evenTopics
-    ? [...layout.byTopic().values()].filter((some) =>
-      some.length > 1 &&
-      some.some((index) =>
-        partitions[index].now.some((broker) => balanced.includes(broker))
-      )
-    )
-    : [];
+  const topics = evenTopics ? [...layout.byTopic().values()] : [];
   for (const some of topics) {
     const counts = led.map(() => 0);
     for (const index of some) {
       counts[leaders[index]]++;
       topicLed[index] = counts;
     }
+    if (some.length === 1) continue;
     spread(
       some,
       counts,
@@ -155,6 +157,33 @@ export function orderLeaders(
       ...now.filter((broker) => broker !== leader),
     ];
   }
+}
+
+/**
+ * The brokers that may have been demoted, which leaves no mark. A demoted broker still leads its only
+ * replicas and later topics, so each topic that has a partition for every broker is judged by itself.
+ */
+function demotedByTopic(layout: Layout): Map<string, ReadonlySet<number>> {
+  const idleIn = (some: readonly Placed[]): Set<number> =>
+    new Set(some.flatMap(({ before }) => before)).difference(
+      new Set(some.map(({ before }) => before[0])),
+    );
+  const topics = [
+    ...Map.groupBy(layout.partitions, ({ source }) => source.topic),
+  ];
+  const large = new Map(
+    topics.filter(([, some]) =>
+      some.length >= new Set(some.flatMap(({ before }) => before)).size
+    )
+      .map(([topic, some]) => [topic, idleIn(some)]),
+  );
+  const anywhere = new Set([
+    ...idleIn(layout.partitions.filter(({ before }) => before.length > 1)),
+    ...large.values().flatMap((idle) => idle),
+  ]);
+  return new Map(
+    topics.map(([topic]) => [topic, large.get(topic) ?? anywhere]),
+  );
 }
 
 /** An equal share for all live brokers that hold replicas. */

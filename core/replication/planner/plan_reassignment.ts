@@ -3,7 +3,7 @@
 // leaders. The same input gives the same plan.
 //
 //   1. Replicas stay where they are if allowed; the others go to the least loaded
-//      brokers.
+//      brokers. If the goal asks for it, replicas that share a rack or a node move apart.
 //   2. If the goal asks for balanced brokers, the cheapest chains balance them.
 //   3. Among plans that move equally many replicas, the one with the best byte balance
 //      wins. If the goal asks for balanced bytes, large replicas are swapped with small
@@ -63,18 +63,20 @@ export function planReassignment(
   for (const index of bySize) {
     removeReplicas(layout, index, { mayStay, isSpread: goal.even === "all" });
   }
-  for (const index of bySize) fill(layout, index);
-  if (goal.even === "all") {
-    for (const index of bySize) separateNodes(layout, index);
-  }
   const filled = goal.even === "all" ? null : numbersOf(layout, goal.even);
   const topics = goal.evenTopics && filled !== null
-    ? new TopicShares(layout, filled)
+    ? new TopicShares(layout, filled, sharesOf(layout))
     : undefined;
+  for (const index of bySize) fill(layout, index, topics);
+  for (const index of bySize) {
+    if (
+      goal.even === "all" ||
+      (goal.separates && !layout.hasOfflineReplica(index))
+    ) separate(layout, index, topics);
+  }
   if (filled === null || filled.length > 0) {
-    const shares = sharesOf(layout);
-    topics?.fill(shares);
-    evenOut(layout, layout.held, shares, filled);
+    topics?.fill();
+    evenOut(topics?.units() ?? layout, layout.held, sharesOf(layout), filled);
   }
   spreadBytes(layout, "free", topics);
   if (goal.evenBytes) spreadBytes(layout, "paid");
@@ -158,7 +160,7 @@ function removeReplicas(
 }
 
 /** Gives a partition the replicas that it lacks. @throws {PlanError} */
-function fill(layout: Layout, index: number): void {
+function fill(layout: Layout, index: number, topics?: TopicShares): void {
   const partition = layout.partitions[index];
   while (partition.now.length < partition.wanted) {
     let best = -1;
@@ -169,24 +171,42 @@ function fill(layout: Layout, index: number): void {
       const isFull = !partition.before.includes(broker) &&
         !layout.hasSpace(index, broker);
       if (isFull) continue;
-      if (best < 0 || compare(layout, index, broker, best) < 0) best = broker;
+      if (best < 0 || compare(layout, index, broker, best, topics) < 0) {
+        best = broker;
+      }
     }
     if (best < 0) throw cannotFill(partition, freeCount);
     layout.add(index, best);
   }
 }
 
-/** Moves replicas that share a node to nodes without one, as far as the racks allow. */
-function separateNodes(layout: Layout, index: number): void {
-  // The preferred leader is first, and stays.
-  for (const from of layout.holdersOf(index).toReversed()) {
-    if (layout.onNode(index, from) === 1) continue;
-    const [to] = [...layout.brokers.keys()].filter((broker) =>
-      layout.onNode(index, broker) === 0 &&
-      layout.cost(index, from, broker) !== BARRED
-    ).sort((a, b) => compare(layout, index, a, b));
-    if (to !== undefined) layout.pass(index, from, to);
-  }
+/** Moves replicas from crowded racks to racks with fewer, and then likewise between nodes. */
+function separate(layout: Layout, index: number, topics?: TopicShares): void {
+  const inRack = (broker: number): number =>
+    layout.inPlace(index, layout.placeOf(broker));
+  const onNode = (broker: number): number => layout.onNode(index, broker);
+  const counts = layout.heldOfTopic(index);
+  const moveOne = (crowd: (broker: number) => number): boolean => {
+    // The preferred leader is first, so among equals it stays.
+    const crowded = layout.holdersOf(index).filter((broker) =>
+      crowd(broker) > 1
+    ).reverse()
+      .sort((a, b) =>
+        crowd(b) - crowd(a) || onNode(b) - onNode(a) ||
+        (topics ? counts[b] - counts[a] || layout.held[b] - layout.held[a] : 0)
+      );
+    for (const from of crowded) {
+      const [to] = [...layout.brokers.keys()].filter((broker) =>
+        crowd(broker) < crowd(from) - 1 &&
+        layout.cost(index, from, broker) !== BARRED
+      ).sort((a, b) => compare(layout, index, a, b, topics));
+      if (to === undefined) continue;
+      layout.pass(index, from, to);
+      return true;
+    }
+    return false;
+  };
+  while (moveOne(inRack) || moveOne(onNode));
 }
 
 function cannotFill(
@@ -206,19 +226,26 @@ function cannotFill(
 }
 
 /** Prefers separate racks, then separate nodes, then fewer replicas, then fewer bytes. */
-function compare(layout: Layout, index: number, a: number, b: number): number {
+function compare(
+  layout: Layout,
+  index: number,
+  a: number,
+  b: number,
+  topics?: TopicShares,
+): number {
   const { held, bytes } = layout;
   return layout.inPlace(index, layout.placeOf(a)) -
       layout.inPlace(index, layout.placeOf(b)) ||
     layout.onNode(index, a) - layout.onNode(index, b) ||
+    topics?.compare(index, a, b) ||
     held[a] - held[b] || bytes[a] - bytes[b] || a - b;
 }
 
 function sharesOf(layout: Layout): (Share | null)[] {
   const { isOpen, partitions } = layout;
   const counts = new Map<number, number>();
-  for (const { now } of partitions) {
-    const count = now.filter((broker) => isOpen[broker]).length;
+  for (const { now, wanted } of partitions) {
+    const count = wanted - now.filter((broker) => !isOpen[broker]).length;
     counts.set(count, (counts.get(count) ?? 0) + 1);
   }
   const shares = fairShares(layout.placeSizes(), counts);

@@ -37,6 +37,13 @@ const goals: { readonly [name: string]: MoveGoal } = {
     even: [],
   },
   "one added": { holders: ids, replicationFactor: null, even: [49] },
+  "one replaced, with even topics": {
+    holders: ids.slice(1),
+    replicationFactor: null,
+    even: [49],
+    separates: true,
+    evenTopics: true,
+  },
   "a replica more": { holders: ids, replicationFactor: 4, even: [] },
 };
 

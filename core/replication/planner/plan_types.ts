@@ -41,7 +41,9 @@ export interface MoveGoal {
   readonly even: "all" | readonly number[];
   /** True if `even: "all"` must not balance the preferred leaders as well. */
   readonly keepsLeaders?: boolean;
-  /** True if the brokers that are filled up also get their share of each topic, and of its leaders. */
+  /** True if replicas that share a rack or a node move apart, as they always do with `even: "all"`. */
+  readonly separates?: boolean;
+  /** True if the brokers that are filled up get their share of each topic, and each topic's leaders are evened out. */
   readonly evenTopics?: boolean;
   /** True if additional replicas may move, until brokers hold about the same number of bytes. */
   readonly evenBytes?: boolean;

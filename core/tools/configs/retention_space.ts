@@ -132,5 +132,7 @@ export async function describeRetentionSpace(
   return `warning: ${text}; the highest limit that frees more is ${
     limitsText(changeAt(low))
   }, which frees ${freedText(best)}` +
-    (count > 0 ? `, and deletes about ${recordCount(count)} more` : "");
+    (count > 0
+      ? `, and deletes about ${recordCount(count)} more at first`
+      : "");
 }

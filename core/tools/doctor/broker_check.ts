@@ -30,7 +30,8 @@ export const idleBrokersCheck: Check = {
       ): Finding => ({
         what: `the removal of broker ${id} is not complete`,
         why: "it still has replicas",
-        mend: `kq broker remove ${id} --dry-run`,
+        mend:
+          `kq broker remove ${id} --dry-run; or, to undo the removal, kq broker add ${id}`,
       })),
       ...statuses.filter(({ id, isOnline, isDrained, isRemoved }) =>
         isOnline && (isRemoved ? !holders.has(id) : isDrained)

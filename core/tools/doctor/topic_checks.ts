@@ -97,7 +97,7 @@ function tooFewSpare(
     what:
       `${who} needs ${needed} in-sync replicas and has only ${factor} in total`,
     why: needed > factor
-      ? "writes with acks=all are rejected"
+      ? `a write with acks=all reaches only ${factor}, and fails during each restart; older Apache Kafka brokers reject it always`
       : "writes with acks=all are rejected during each restart",
     mend: `${howToSet} ${MIN_IN_SYNC}=${Math.max(factor - 1, 1)}`,
   }];

@@ -61,7 +61,7 @@ export function removalProblem(
   { ids, successors }: RemovalGoal,
 ): string | null {
   const leaderless = leaderlessOf(placement, ids);
-  if (leaderless.length > 0) return leaderlessText(leaderless);
+  if (leaderless.length > 0) return leaderlessText(placement, leaderless);
   if (
     successors.length === 0 &&
     placement.statuses.every(({ id, isOnline, isRemoved }) =>

@@ -75,6 +75,8 @@ interface MoveRunOptions {
   readonly output: OutputFormat;
   /** This command without its flags, for messages. */
   readonly again: string;
+  /** Replaces the advice on how to cancel. */
+  readonly cancel?: string;
   /** The command that removes the throttles afterwards, if `again` does not. */
   readonly unthrottle?: string;
 }
@@ -257,7 +259,7 @@ function interruptionLines(
     `to ${
       waiting.length === 0 ? "wait again" : "start the rest"
     }, with the same flags: ${options.again}`,
-    "to cancel all reassignments: kq reassign cancel --all",
+    options.cancel ?? "to cancel all reassignments: kq reassign cancel --all",
   ];
 }
 

@@ -16,14 +16,32 @@ export function leaderlessOf(
   );
 }
 
-export function leaderlessText(partitions: readonly PlacedPartition[]): string {
+export function leaderlessText(
+  placement: Placement,
+  partitions: readonly PlacedPartition[],
+): string {
+  // An unclean election needs a replica that is online.
+  const lost = partitions.filter(({ replicas }) =>
+    !replicas.some((id) => isOnline(placement, id))
+  );
+  const topics = [...new Set(lost.map(({ topic }) => topic))];
+  const remedies = [
+    ...lost.length === 0 ? [] : [
+      `delete ${
+        nameList(topics)
+      } with kq topic delete, because no other broker has a replica`,
+    ],
+    ...lost.length === partitions.length
+      ? []
+      : ["see kq election unclean --help"],
+  ];
   const ids = new Set(
     partitions.flatMap(({ isr, replicas }) => isr.length > 0 ? isr : replicas),
   );
   return `partitions without a leader cannot be moved (${
     nameList(partitions.map(partitionKey))
   }): ` +
-    `start ${
-      brokerList([...ids])
-    }; if that data is lost, see kq election unclean --help, or delete the topics`;
+    `start ${brokerList([...ids])}; if that data is lost, ${
+      remedies.join("; for the others, ")
+    }`;
 }

@@ -39,6 +39,16 @@ async function loseLastReplica(site: Site, operator: Operator): Promise<void> {
   );
 }
 
+async function interruptRemoval(site: Site, operator: Operator): Promise<void> {
+  await site.addNode(4);
+  await site.kq("produce orders", {
+    stdin: `${"x".repeat(50_000)}\n`.repeat(200),
+  });
+  const removal = site.background("broker remove 3 --throttle 500kB/s");
+  await operator.sees(IDLE, /the removal of broker 3 is not complete/);
+  await removal.stop();
+}
+
 export const nodeRemedies: readonly Remedy[] = [
   {
     name: "a setting is misspelled",
@@ -126,17 +136,19 @@ export const nodeRemedies: readonly Remedy[] = [
     name: "the removal of a node was interrupted",
     findings: ["broker_check.ts: kq broker remove"],
     run: async (site, operator) => {
-      await site.addNode(4);
-      await site.kq("produce orders", {
-        stdin: `${"x".repeat(50_000)}\n`.repeat(200),
-      });
-      const removal = site.background("broker remove 3 --throttle 500kB/s");
-      await operator.sees(IDLE, /the removal of broker 3 is not complete/);
-      await removal.stop();
+      await interruptRemoval(site, operator);
       await operator.follows("kq broker remove 3 --dry-run");
       await site.kq("broker remove 3");
       await site.stop(3);
       site.brokers.delete(3);
+    },
+  },
+  {
+    name: "the removal of a node was a mistake",
+    findings: ["broker_check.ts: kq broker add"],
+    run: async (site, operator) => {
+      await interruptRemoval(site, operator);
+      await operator.follows("kq broker add 3");
     },
   },
   {
