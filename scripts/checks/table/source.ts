@@ -17,6 +17,7 @@ const MAIN_SIMULATIONS = [
   "library",
   "memory",
   "requests",
+  "request-order",
 ];
 
 function seedsOf(scenario: string, skippedCount = 0): Check {
