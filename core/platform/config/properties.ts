@@ -139,11 +139,22 @@ function isContinued(text: string): boolean {
   return /\\*$/.exec(text)![0].length % 2 === 1;
 }
 
+/** Matching a much longer key overflows the stack. */
+const KEY_MAX_LENGTH = 1_000_000;
+
 function parseEntry(
   text: string,
   position: ConfigPosition,
 ): { key: string; value: string } {
-  const keyEnd = /^(?:\\.|[^\\=: \t\f])*/s.exec(text)![0].length;
+  const keyEnd =
+    /^(?:\\.|[^\\=: \t\f])*/s.exec(text.slice(0, KEY_MAX_LENGTH + 2))![0]
+      .length;
+  if (keyEnd > KEY_MAX_LENGTH) {
+    throw new ConfigError(
+      `expected KEY=VALUE, got a key of more than ${KEY_MAX_LENGTH} characters; check that this is the right file`,
+      { position },
+    );
+  }
   const rest = text.slice(keyEnd);
   const separatorSize = /^[ \t\f]*[=:]?[ \t\f]*/.exec(rest)![0].length;
   return {

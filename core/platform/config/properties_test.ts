@@ -1,4 +1,4 @@
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, throws } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
 import { encodeUtf16 } from "../../testing/encode_utf16.ts";
 import { ConfigError } from "./config_error.ts";
@@ -124,5 +124,12 @@ Deno.test("parseProperties() names the line of a broken escape", () => {
     messageOf(encode("a=1\nb=\\u00zz")),
     "server.properties:2 expected four hexadecimal digits after \\u, got " +
       '"\\\\u00"',
+  );
+});
+
+Deno.test("parseProperties() names the line that has a huge key", () => {
+  throws(
+    () => parseProperties(new Uint8Array(2e6).fill(0x78), "zoo.cfg"),
+    /zoo.cfg:1 .* key of more than/,
   );
 });

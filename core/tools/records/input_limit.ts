@@ -11,6 +11,7 @@ import { withAdminOf } from "../connection/connect.ts";
 /** Shorter input costs no lookup of the topic, and may be verbose, as with many headers. */
 const FIRST_LIMIT_BYTES = 16 * MIB;
 const BACKSLASH = 0x5c;
+const LETTER_U = 0x75;
 /** The most characters that encode one byte. JSON without escapes may hold base64. */
 const EXPANSION: Readonly<Record<BytesForm, number>> = {
   raw: 1,
@@ -34,9 +35,7 @@ export function inputLimit(
   const textBytesMax = recordBytesMax *
     (forms.some((form) => form !== "raw") ? ESCAPE_EXPANSION : 1);
   const onExceeded: TakeLimit["onExceeded"] = async (unread) => {
-    const expansion = forms.includes("json") && unread.includes(BACKSLASH)
-      ? ESCAPE_EXPANSION
-      : Math.max(1, ...forms.map((form) => EXPANSION[form]));
+    const expansion = Math.max(1, ...forms.map((form) => EXPANSION[form]));
     const ofTopic = await findTopicLimit();
     const [bytes, setting] = ofTopic && ofTopic.bytes < recordBytesMax
       ? [ofTopic.bytes, `the topic's ${ofTopic.key}=${ofTopic.bytes}`]
@@ -44,7 +43,13 @@ export function inputLimit(
         recordBytesMax,
         `max.request.size=${recordBytesMax} (raise it with -X max.request.size=N)`,
       ];
-    const limit = limitOf(Math.ceil(expansion * bytes));
+    const extraBytes = forms.includes("json") ? escapeBytes(unread) : 0;
+    const limit = limitOf(
+      Math.min(
+        Math.ceil(expansion * bytes) + extraBytes,
+        ESCAPE_EXPANSION * bytes,
+      ),
+    );
     return unread.length <= limit.sizeBytes
       ? limit
       : `has no terminator after ${limit.sizeBytes} bytes, so it is larger than ${setting}`;
@@ -56,6 +61,16 @@ export function inputLimit(
     onExceeded,
   });
   return limitOf(Math.min(textBytesMax, FIRST_LIMIT_BYTES));
+}
+
+/** At most how much longer its escapes make a JSON text. */
+function escapeBytes(text: Uint8Array): number {
+  let sizeBytes = 0;
+  for (let at = 0; at < text.length; at++) {
+    if (text[at] !== BACKSLASH) continue;
+    sizeBytes += text[++at] === LETTER_U ? ESCAPE_EXPANSION - 1 : 1;
+  }
+  return sizeBytes;
 }
 
 /** The topic's limit for a record; `null` if it is unknown, or applies only after compression. */

@@ -11,6 +11,7 @@ Deno.test("an endless line is read only as far as a valid record could reach", a
       ["base64", "x", null, 20],
       ["hex", "0", null, 30],
       ["json", "x", null, 20],
+      ["json", "\\n".padEnd(50, "x"), null, 20],
       ["json", "\\u0000", null, 90],
       ["json", "\\u0000", 4 * MIB, 24],
       ["json", "\\u0000", 1000, 16],

@@ -1,6 +1,7 @@
 // A session of zkCli.sh or zookeeper-shell.sh: one command from the arguments, or one from
 // each line of standard input. As in ZooKeeper, the exit code is that of the last command.
 
+import { RequestTooLargeError } from "../../client/zookeeper/call.ts";
 import {
   EnsembleUnreachableError,
   type ZooKeeperClient,
@@ -104,6 +105,7 @@ class Shell {
     } catch (error) {
       if (error instanceof ZkError) {
         note(errorText(error.errorName, pathIn(words)));
+        if (error instanceof RequestTooLargeError) note(error.message);
       } else if (error instanceof UsageError) note(error.message);
       else throw error;
       return ExitCode.FAILED;

@@ -106,9 +106,12 @@ class Tokens {
     this.#name = name;
     const tokens: Token[] = [];
     const pattern =
-      /\s+|\/\/[^\n]*|#[^\n]*|\/\*[^]*?\*\/|([={};])|"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)'|((?:[^\s={};"'/#]|\/(?![/*]))+)|([^])/g;
+      /\s+|\/\/[^\r\n]*|#[^\r\n]*|\/\*[^]*?\*\/|([={};])|"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)'|((?:[^\s={};"'/#]|\/(?![/*]))+)|([^])/g;
     for (
-      const [, sign, double, single, word, stray] of text.matchAll(pattern)
+      const [, sign, double, single, word, stray] of this.#matches(
+        text,
+        pattern,
+      )
     ) {
       const quoted = double ?? single;
       if (sign !== undefined) tokens.push({ sign, text: sign });
@@ -120,6 +123,18 @@ class Tokens {
       }
     }
     this.#tokens = tokens;
+  }
+
+  *#matches(text: string, pattern: RegExp): Iterable<RegExpExecArray> {
+    try {
+      yield* text.matchAll(pattern);
+    } catch (error) {
+      // The matcher's stack has overflowed.
+      if (!(error instanceof RangeError)) throw error;
+      throw this.expected(
+        "a JAAS config, but one word or value has several megabytes",
+      );
+    }
   }
 
   peek(): Token | null {

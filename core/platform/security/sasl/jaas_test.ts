@@ -58,3 +58,10 @@ Deno.test("a JAAS line of an unsupported mechanism names the supported ones", ()
     /NTLM is not supported. Use PLAIN, SCRAM/,
   );
 });
+
+Deno.test("parseJaasFile() names the file that has a huge word", () => {
+  throws(
+    () => parseJaasFile("x".repeat(12e6), "a.conf"),
+    /a.conf: expected .* several megabytes/,
+  );
+});
