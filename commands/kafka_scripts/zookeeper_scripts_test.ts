@@ -220,3 +220,31 @@ Deno.test("the shells connect with TLS by Kafka's and by ZooKeeper's settings", 
   await server.shutdown();
   await Deno.remove(folder, { recursive: true });
 });
+
+Deno.test("the shell says why the server rejects a large znode", () =>
+  withServer(async (host) => {
+    const { code, err } = await script(host, SHELL, {
+      stdin: `create /a ${"x".repeat(2e6)}\n`,
+    });
+    equal(code, 1);
+    match(err, /the request has 2000\d+ bytes, .*jute.maxbuffer/);
+  }));
+
+Deno.test("zookeeper.sasl.client=false skips a Kerberos section for ZooKeeper", () =>
+  withServer(async (host) => {
+    writeFileUnsynced(
+      host.disk,
+      "/jaas.conf",
+      encodeUtf8(
+        "Client { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true; };",
+      ),
+    );
+    const list = (flag: string) =>
+      script(host, `${SHELL} ls /`, {
+        env: {
+          KAFKA_OPTS: `-Djava.security.auth.login.config=/jaas.conf ${flag}`,
+        },
+      });
+    match((await list("")).err, /add -Dzookeeper.sasl.client=false/);
+    equal((await list("-Dzookeeper.sasl.client=false")).code, 0);
+  }));

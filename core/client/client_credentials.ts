@@ -36,6 +36,7 @@ import { MSK_MECHANISM, type MskConfig, mskLogin } from "./msk_credentials.ts";
 
 /** The settings that hold the credentials. */
 export type LoginConfig =
+  & { readonly "client.dns.lookup"?: string }
   & AssertionConfig
   & MskConfig
   & Pick<
@@ -133,7 +134,11 @@ function gssapiLogin(config: LoginConfig): OwnLogin {
     principal: config["sasl.kerberos.principal"] || null,
     ticketCache: null,
   };
-  return kerberosLogin(credentials, serviceNameOf(config, entry?.options));
+  return kerberosLogin(
+    credentials,
+    serviceNameOf(config, entry?.options),
+    config["client.dns.lookup"],
+  );
 }
 
 /** GSSAPI is the default, so the user has most likely forgotten to select a mechanism. */

@@ -72,18 +72,22 @@ export interface Kerberos {
   defaultRealm(): string | null;
   /** The realm that `[domain_realm]` gives a host. */
   realmOfHost(host: string): string | null;
+  /** The name of a host's address, as Java finds it; `null` if it has none. */
+  canonicalHost(host: string): Promise<string | null>;
   defaultKeytab(): string;
   defaultCache(): string;
   readKeytab(keytab: string): KeytabEntry[];
   /** `null` if the cache does not exist, or has no TGT. */
   readTgt(cache: string): Tgt | null;
+  /** As `readTgt`, but returns a copy, which replaces the content of `target`. */
+  copyTgt(cache: string, target: string): Tgt | null;
   /** Requests a TGT, which replaces the content of `cache`. */
   requestTgt(keytab: string, principal: string, cache: string): Promise<Tgt>;
   /** Renews a TGT. The result replaces the content of `cache`. */
   renewTgt(tgt: Tgt, cache: string): Promise<Tgt>;
   /** Starts a client's exchange. Requests a service ticket, unless the cache has one. */
   initiate(cache: string, service: ServiceName): Promise<ClientContext>;
-  /** Verifies a client's first token with the keys that the keytab has now. */
+  /** Verifies a client's first token with the keys that the keytab has now, whatever their versions. */
   accept(
     keytab: string,
     principal: string,

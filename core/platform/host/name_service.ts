@@ -40,13 +40,16 @@ export async function addressToBind(
 }
 
 /**
- * This machine's canonical name: the name of its address if that resolves back to the
+ * The canonical name of a host, by default of this machine: the name of its address if that resolves back to the
  * address, otherwise the address itself.
  *
  * @throws {HostError} `unresolved` if its host name has no address.
  */
-export async function canonicalName(names: NameService): Promise<string> {
-  const address = await firstAddress(names, names.hostname());
+export async function canonicalName(
+  names: NameService,
+  host: string = names.hostname(),
+): Promise<string> {
+  const address = await firstAddress(names, host);
   try {
     const name = await names.nameOf(address);
     const back = await names.addressesOf(name);

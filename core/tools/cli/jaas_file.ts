@@ -4,6 +4,7 @@
 //
 // A user who starts kq in place of such a program still has that variable set.
 
+import { ConfigError } from "../../platform/config/config_error.ts";
 import { Secret } from "../../platform/config/secret.ts";
 import type { DigestLogin } from "../../platform/security/sasl/digest_md5.ts";
 import { parseJaasFile } from "../../platform/security/sasl/jaas.ts";
@@ -18,6 +19,8 @@ import {
   systemProperties,
 } from "../../platform/config/system_properties.ts";
 import { JMX, type JvmFlags } from "../../platform/config/jmx_flags.ts";
+
+const ZOOKEEPER_SASL = "zookeeper.sasl.client";
 
 /** The flags that a JVM would get from the scripts of Kafka or, with its variables, of ZooKeeper. */
 export function jvmFlags(
@@ -74,7 +77,28 @@ export function javaLogins(
 ): JaasSections {
   const path = jaasPath(context, variables);
   if (path === undefined) return new Map();
-  return parseJaasFile(textOf(readNamedFile(context, path), path), path);
+  const sections = new Map(
+    parseJaasFile(textOf(readNamedFile(context, path), path), path),
+  );
+  const usesSasl = jvmFlags(context, variables).get(ZOOKEEPER_SASL) ?? "true";
+  const module = sections.get("Client")?.[0]?.module ?? "";
+  // A password stays in use despite the flag: earlier releases sent it, so ACLs may depend on it.
+  if (usesSasl.toLowerCase() !== "true" && !PASSWORD_MODULES.test(module)) {
+    sections.delete("Client");
+  }
+  return sections;
+}
+
+/** For a warning, which leaves the report of an unusable JAAS file to the check of the listeners. */
+export function loginsOrNone(read: () => JaasSections): JaasSections {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ConfigError || error instanceof UsageError) {
+      return new Map();
+    }
+    throw error;
+  }
 }
 
 const DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule";
@@ -101,6 +125,9 @@ export function coordinatorLogin(
   }
   throw new UsageError(
     `logins of section ${section}: expected ${DIGEST} with username and password, ` +
-      `got ${module}`,
+      `got ${module}` +
+      (section === "Client"
+        ? `; to connect without SASL, add -D${ZOOKEEPER_SASL}=false to the JVM flags`
+        : ""),
   );
 }

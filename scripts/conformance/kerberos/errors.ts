@@ -50,6 +50,8 @@ Deno.test("Kerberos errors have a remedy", { ignore }, async (t) => {
   const expired = realm.kinit("alice", "-l", "2s");
   await Promise.all([cluster.startKq(), pause(2000)]);
   realm.add("other/localhost");
+  // The broker must not accept the other principals of its keytab.
+  realm.changeKey("other/localhost", realm.keytab(BROKER));
   realm.add("no-preauth");
   for (const name of ["bob", "no-preauth"]) {
     realm.changeKey(name, `${site.directory}/new.keytab`);
@@ -115,6 +117,19 @@ Deno.test("Kerberos errors have a remedy", { ignore }, async (t) => {
       () => expectError(site.kq(LIST, settings, { env }), pattern),
     );
   }
+
+  await t.step(
+    "another key version and an IP address are no errors",
+    async () => {
+      realm.renumberKey(BROKER, 9);
+      await outputOf(
+        site.kq(LIST, {
+          ...alice,
+          "bootstrap.servers": `127.0.0.1:${site.port}`,
+        }),
+      );
+    },
+  );
 
   await t.step(
     "a library that cannot be loaded fails only Kerberos",

@@ -101,6 +101,11 @@ export class KerberosRealm {
     this.#admin(principal, "ktadd", "-k", keytab);
   }
 
+  /** Changes the version of a principal's key in the KDC only. */
+  renumberKey(principal: string, version: number): void {
+    this.#admin(principal, "modprinc", "-kvno", String(version));
+  }
+
   keytab(principal: string): string {
     return `${this.directory}/${principal.replace("/", "_")}.keytab`;
   }

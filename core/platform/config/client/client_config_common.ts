@@ -15,9 +15,14 @@ import { unused } from "../unused_row.ts";
 export const commonClientRows = {
   ...sharedRows,
   ...clientRowsPem,
-  "client.dns.lookup": unused("string", "use_all_dns_ips", "medium", {
+  "client.dns.lookup": {
+    type: "string",
+    default: "use_all_dns_ips",
+    importance: "medium",
     oneOf: ["use_all_dns_ips", "resolve_canonical_bootstrap_servers_only"],
-  }),
+    doc:
+      "With `resolve_canonical_bootstrap_servers_only`, Kerberos tries the canonical name of a host that the KDC does not know.",
+  },
   "enable.metrics.push": unused("boolean", true, "low"),
   "metadata.max.age.ms": {
     type: "long",

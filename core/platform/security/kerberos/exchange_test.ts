@@ -9,6 +9,7 @@ import {
   type Kerberos,
   KerberosError,
   type ServerContext,
+  type ServiceName,
   type Tgt,
 } from "../../host/kerberos.ts";
 import { simHost } from "../../../testing/sim/host.ts";
@@ -40,10 +41,17 @@ class FakeKerberos implements Kerberos {
     this.kinitMs === null
       ? null
       : this.#tgt(cache, this.clock.wallMs() - this.kinitMs);
+  copyTgt = (_cache: string, target: string) => this.readTgt(target);
+  canonicalHost = () => Promise.resolve("kq1");
   requestTgt = (_keytab: string, _principal: string, cache: string) =>
     this.#request(cache);
   renewTgt = (_tgt: Tgt, cache: string) => this.#request(cache);
-  initiate = () => this.#context();
+  initiate = (cache: string, { text }: ServiceName) =>
+    cache === "cache" && this.kinitMs === null
+      ? Promise.reject(new KerberosError("file", "no cache"))
+      : text.includes("kq")
+      ? this.#context()
+      : Promise.reject(new KerberosError("unknownService", text));
   accept = () => this.#context();
   afterInBackground = (delayMs: number, run: () => void) =>
     this.clock.after(delayMs, run);
@@ -133,7 +141,7 @@ test(
 );
 
 test(
-  "an idle client renews the ticket from kinit, and stops using it after kdestroy",
+  "an idle client renews the ticket from kinit, but not after kdestroy",
   async (host, fake) => {
     fake.kinitMs = host.clock.wallMs();
     await begin(host, CACHE);
@@ -143,6 +151,8 @@ test(
     await sleep(host.clock, 30 * MINUTE_MS);
     await begin(host, CACHE);
     fake.kinitMs = null;
+    await begin(host, CACHE);
+    await sleep(host.clock, 10 * MINUTE_MS);
     await rejects(begin(host, CACHE), /no Kerberos ticket/);
   },
 );
@@ -184,3 +194,24 @@ test(
     equal(fake.contextCount, 1);
   },
 );
+
+test(
+  "after a logout, a job uses its ticket until it expires",
+  async (host, fake) => {
+    fake.kinitMs = host.clock.wallMs();
+    await begin(host, CACHE);
+    fake.kinitMs = null;
+    await sleep(host.clock, 9 * MINUTE_MS);
+    await begin(host, CACHE);
+    await begin(host, CACHE, "kq2");
+    await sleep(host.clock, MINUTE_MS);
+    await rejects(begin(host, CACHE), /no Kerberos ticket/);
+  },
+);
+
+test("an address is resolved to its name, and an alias only on request", async (host) => {
+  await begin(host, KEYTAB, "127.0.0.1");
+  await rejects(begin(host, KEYTAB, "alias"), /principal kafka.alias@HOME/);
+  const initiator = await initiatorOf(host, KEYTAB);
+  (await initiator.begin("kafka", "alias", true)).close!();
+});

@@ -2,6 +2,7 @@
 
 import { type ClientHost, type Clock, HostError } from "../../host/host.ts";
 import { KerberosError, type ServiceName } from "../../host/kerberos.ts";
+import { isAddress } from "../../host/name_service.ts";
 import { type SaslClient, SaslError } from "../sasl/mechanism.ts";
 import { realmOf, ticketError } from "./client_errors.ts";
 import {
@@ -66,24 +67,40 @@ class Initiator {
     this.#reuses = new KdcQueue(host.clock);
   }
 
-  /** @throws As `TgtSource.get`. */
-  async begin(service: string, hostName: string): Promise<SaslClient> {
+  /**
+   * @param resolvesAlias Whether DNS may replace a host name that the KDC does not know. It always may for an IP address.
+   * @throws As `TgtSource.get`.
+   */
+  async begin(
+    service: string,
+    hostName: string,
+    resolvesAlias: boolean = false,
+  ): Promise<SaslClient> {
     const { kerberos, defaultRealm, configPath } = this.#environment;
     const tgt = await this.#tgts.get();
     const hostBased = `${service}@${hostName}`;
     const known = this.#tickets.get(hostBased);
     let principal = known?.principal ?? hostBased;
+    const request = (name: string): Promise<GssapiClient> => {
+      const realm = kerberos.realmOfHost(name) ?? defaultRealm ??
+        realmOf(tgt.principal);
+      principal = `${service}/${name}@${realm}`;
+      return this.#requests.run(
+        () => this.#request(tgt, principal, hostBased),
+        close,
+      );
+    };
     try {
       if (known?.tgt === tgt) {
         return await this.#reuses.run(() => this.#start(known), close);
       }
-      const realm = kerberos.realmOfHost(hostName) ?? defaultRealm ??
-        realmOf(tgt.principal);
-      principal = `${service}/${hostName}@${realm}`;
-      return await this.#requests.run(
-        () => this.#request(tgt, principal, hostBased),
-        close,
-      );
+      return await request(hostName).catch(async (error) => {
+        const mayResolve = isUnknownService(error) &&
+          (resolvesAlias || isAddress(hostName));
+        const name = mayResolve ? await kerberos.canonicalHost(hostName) : null;
+        if (name === null || name === hostName) throw error;
+        return await request(name);
+      });
     } catch (error) {
       throw ticketError(error, principal, configPath);
     }
@@ -107,9 +124,7 @@ class Initiator {
     try {
       return await request({ type: "principal", text: principal });
     } catch (error) {
-      if (
-        !(error instanceof KerberosError) || error.kind !== "unknownService"
-      ) throw error;
+      if (!isUnknownService(error)) throw error;
       return await request({ type: "hostBased", text: hostBased });
     }
   }
@@ -141,6 +156,10 @@ class Initiator {
       ? new HostError("other", message)
       : new SaslError(message);
   }
+}
+
+function isUnknownService(error: unknown): boolean {
+  return error instanceof KerberosError && error.kind === "unknownService";
 }
 
 function close(client: GssapiClient): void {

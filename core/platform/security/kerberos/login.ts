@@ -19,6 +19,7 @@ const UNKNOWN_USER = "the ticket's owner";
 
 interface ServiceConfig {
   readonly [SERVICE_KEY]: string | null;
+  readonly "client.dns.lookup"?: string;
 }
 
 /** @throws {ConfigError} If the options ask for a password prompt. */
@@ -67,6 +68,7 @@ export function serviceNameOf(
 export function kerberosLogin(
   credentials: KerberosCredentials,
   service: string,
+  dnsLookup?: string,
 ): OwnLogin {
   return {
     mechanism: "GSSAPI",
@@ -77,6 +79,7 @@ export function kerberosLogin(
       return await initiator.begin(
         service,
         address.replaceAll(/^\[|\.?\]?:\d+$/g, "").toLowerCase(),
+        dnsLookup === "resolve_canonical_bootstrap_servers_only",
       );
     },
   };
@@ -95,6 +98,7 @@ export function defaultKerberosLogin(config: ServiceConfig): OwnLogin {
         login = kerberosLogin(
           jaasCredentials(options, CLIENT_SECTION),
           serviceNameOf(config, options),
+          config["client.dns.lookup"],
         );
       }
       return await login.begin(host, address);

@@ -25,6 +25,7 @@ const CASES: readonly (readonly [
   ["RULE:[1:$1@$0],DEFAULT", "alice@HOME", null],
   ["RULE:[1:$2],DEFAULT", "alice@HOME", null],
   ["RULE:[1:$1]s/a/$1/,DEFAULT", "alice@HOME", null],
+  ["RULE:[1:$1]s/(.+)/$2/,DEFAULT", "alice@HOME", null],
   // Apache Kafka gives these a name.
   ["RULE:[1:$1]s/.*//", "alice@HOME", null],
   ["DEFAULT", "alice\\/x@HOME", null],

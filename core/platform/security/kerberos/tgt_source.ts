@@ -2,7 +2,8 @@
 //
 // With a keytab, an authentication in the second half of the TGT's lifetime requests the
 // next one in the background. A TGT from kinit can be renewed only while it is valid, so a
-// timer does that. New TGTs stay in memory; the user's cache keeps its own.
+// timer does that. New TGTs stay in memory; the user's cache keeps its own. A logout deletes
+// that cache. As in Java, a running job then uses its TGT until it expires.
 
 import { encodeHex } from "../../base/bytes.ts";
 import { DAY_MS } from "../../base/units.ts";
@@ -28,6 +29,9 @@ export class TgtSource {
   readonly #memoryCaches: string[];
   /** The TGT that the user's cache had when it was last read. */
   #cached: HeldTgt | null = null;
+  /** A copy of `#cached` in `#copyCache`. */
+  #copy: HeldTgt | null = null;
+  readonly #copyCache: string;
   /** The latest renewal of `#cached`. */
   #renewed: HeldTgt | null = null;
   #cancelRenewal: () => void = () => {};
@@ -40,7 +44,7 @@ export class TgtSource {
     private readonly environment: KerberosEnvironment,
   ) {
     this.#queue = new KdcQueue(host.clock);
-    this.#memoryCaches = [0, 1].map(() =>
+    [this.#copyCache, ...this.#memoryCaches] = [0, 1, 2].map(() =>
       `MEMORY:kq-${encodeHex(host.randomBytes(12))}`
     );
   }
@@ -56,7 +60,12 @@ export class TgtSource {
     try {
       if (ticketCache !== null) return this.#getFromCache(ticketCache);
     } catch (error) {
-      if (keytab === null || !(error instanceof SaslError)) throw error;
+      if (!(error instanceof SaslError)) throw error;
+      if (keytab === null) {
+        const held = this.#renewed ?? this.#copy;
+        if (held !== null && this.#remainingMs(held) > 0) return held;
+        throw error;
+      }
     }
     return await this.#getFromKeytab(keytab!);
   }
@@ -84,6 +93,7 @@ export class TgtSource {
       tgt.principal !== this.#cached?.principal ||
       Math.abs(tgt.expiresMs - this.#cached.expiresMs) > PRECISION_MS
     ) {
+      this.#copy = this.#readCache(cache, this.#copyCache);
       this.#cached = tgt;
       this.#renewed = null;
       this.#scheduleRenewal(tgt);
@@ -95,9 +105,13 @@ export class TgtSource {
     );
   }
 
-  #readCache(cache: string): HeldTgt | null {
+  /** @param target A cache that gets a copy of the TGT. */
+  #readCache(cache: string, target?: string): HeldTgt | null {
+    const { kerberos } = this.environment;
     try {
-      const tgt = this.environment.kerberos.readTgt(cache);
+      const tgt = target === undefined
+        ? kerberos.readTgt(cache)
+        : kerberos.copyTgt(cache, target);
       return tgt && this.#hold(tgt);
     } catch (error) {
       if (!(error instanceof KerberosError)) throw error;
@@ -114,7 +128,7 @@ export class TgtSource {
     this.#cancelRenewal();
     if (keytab !== null || !tgt.isRenewable || delayMs < PRECISION_MS) return;
     this.#cancelRenewal = kerberos.afterInBackground(delayMs, async () => {
-      const renewed = await kerberos.renewTgt(tgt, this.#memoryCaches[0]).catch(
+      const renewed = await this.#renew(tgt).catch(
         () => null,
       );
       if (this.#cached !== original) return;
@@ -124,6 +138,13 @@ export class TgtSource {
       }
       this.#scheduleRenewal(this.#renewed ?? tgt);
     });
+  }
+
+  /** `null` after a logout or kdestroy, so that a job does not keep its access for longer than the TGT. */
+  async #renew(tgt: HeldTgt): Promise<Tgt | null> {
+    const { kerberos, ticketCache } = this.environment;
+    if (kerberos.readTgt(ticketCache!) === null) return null;
+    return await kerberos.renewTgt(tgt, this.#memoryCaches[0]);
   }
 
   async #getFromKeytab(keytab: string): Promise<HeldTgt> {

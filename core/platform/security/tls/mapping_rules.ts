@@ -17,6 +17,7 @@ import { translateJavaPattern } from "./java_pattern.ts";
 const SUBJECT_MAX_LENGTH = 1024;
 
 const KEY = "ssl.principal.mapping.rules";
+const RULE = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/;
 
 /** Finds a user's name; `null` if no rule gives one. */
 export type NameRule = (subject: string) => string | null;
@@ -38,6 +39,23 @@ export function mappingRules(text: string): NameRule {
   };
 }
 
+/**
+ * Whether a rule takes an attribute such as CN as the whole name, and accepts `user` there
+ * like any other name. It recognizes only groups without nested ones, so it is for warnings.
+ *
+ * @throws {ConfigError} As `mappingRules`.
+ */
+export function passesAnyName(text: string, user: string): boolean {
+  return splitRules(text).some((rule) => {
+    const [, source = "", replacement = "", letters] = RULE.exec(rule) ?? [];
+    const index = Number(/^\$([1-9])$/.exec(replacement)?.[1]) - 1;
+    const group = source.match(/=?(?<!\\)\((?!\?)[^()]*\)/g)?.[index];
+    if (!group?.startsWith("=")) return false;
+    const nameOf = parseRule(`RULE:^${group}$/$1/${letters}`);
+    return [user, "anyname"].every((name) => nameOf(`=${name}`) === name);
+  });
+}
+
 /** Commas inside a pattern or a replacement are not separators. */
 function splitRules(text: string): string[] {
   const item =
@@ -56,8 +74,7 @@ function parseRule(
   text: string,
 ): (subject: string) => string | null | undefined {
   if (text === "DEFAULT") return (subject) => subject;
-  const match = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/
-    .exec(text);
+  const match = RULE.exec(text);
   if (match === null) throw reject(text);
   const [, source, replacement, letters] = match;
   let whole: RegExp, each: RegExp;
@@ -75,7 +92,7 @@ function parseRule(
   return (subject) => {
     if (!whole.test(subject)) return undefined;
     try {
-      const name = replaceAsJava(subject, each, replacement);
+      const name = replaceAsJava(subject, each, replacement, "literal");
       if (letters === "") return name;
       return letters === "L" ? name.toLowerCase() : name.toUpperCase();
     } catch (error) {
@@ -88,18 +105,20 @@ function parseRule(
 /**
  * Replaces matches, with Java's syntax for the replacement.
  *
+ * @param missingGroup Kafka's rules for certificates keep `$2` as text if the pattern has only one group.
  * @throws {RangeError} If it refers to a group that the pattern does not have.
  */
 export function replaceAsJava(
   text: string,
   pattern: RegExp,
   replacement: string,
+  missingGroup: "error" | "literal" = "error",
 ): string {
   return text.replace(pattern, (...found) => {
     const end = found.findIndex((value) => typeof value === "number");
     // Named groups come last, if there are any.
     const names = found.slice(end + 2)[0] ?? {};
-    return expand(replacement, found.slice(0, end), names);
+    return expand(replacement, found.slice(0, end), names, missingGroup);
   });
 }
 
@@ -107,6 +126,7 @@ function expand(
   replacement: string,
   groups: readonly string[],
   names: Readonly<Record<string, string>>,
+  missingGroup: "error" | "literal",
 ): string {
   return replacement.replace(
     /\\(.)|\$(\d+)|\$\{(\w+)\}|\$/g,
@@ -121,7 +141,9 @@ function expand(
           return (groups[group] ?? "") + digits.slice(length);
         }
       }
-      if (groups.length === 1) throw new RangeError("No group");
+      if (missingGroup === "error" || groups.length === 1) {
+        throw new RangeError("No group");
+      }
       return text;
     },
   );

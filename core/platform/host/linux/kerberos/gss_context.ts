@@ -88,14 +88,17 @@ export class GssContext {
     };
   }
 
+  /** @param principal With `null`, the library tries every key of the keytab. */
   async accept(
     keytab: string,
-    principal: string,
+    principal: string | null,
     input: Uint8Array,
   ): Promise<ServerContext> {
-    const own = this.#name({ type: "principal", text: principal });
+    const own = principal === null
+      ? 0n
+      : this.#name({ type: "principal", text: principal })[0];
     const credential = await this.#acquire(
-      own[0],
+      own,
       USAGE.accept,
       "keytab",
       keytab,

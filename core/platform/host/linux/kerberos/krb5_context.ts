@@ -79,11 +79,29 @@ export class Krb5Context {
   }
 
   readKeytab(name: string): KeytabEntry[] {
+    return this.#entries(name).map((entry) => ({
+      principal: this.#nameOf(entry[ENTRY.principal]),
+      version: new Uint32Array(entry.buffer)[ENTRY.version],
+    }));
+  }
+
+  /** Copies a principal's keys to a keytab in memory, which lasts until `close`. @returns Its name. */
+  copyKeys(keytab: string, principal: string): string {
+    const name = `MEMORY:kq-${this.#context}`;
+    const copy = this.#keytab(name);
+    for (const entry of this.#entries(keytab)) {
+      if (this.#nameOf(entry[ENTRY.principal]) !== principal) continue;
+      this.#check(this.#lib.krb5_kt_add_entry(this.#context, copy, entry));
+    }
+    return name;
+  }
+
+  #entries(name: string): Struct[] {
     const lib = this.#lib, context = this.#context;
     const keytab = this.#keytab(name), cursor = output();
     this.#check(lib.krb5_kt_start_seq_get(context, keytab, cursor));
     this.#scope.defer(() => lib.krb5_kt_end_seq_get(context, keytab, cursor));
-    const entries: KeytabEntry[] = [];
+    const entries: Struct[] = [];
     for (;;) {
       const entry = output(ENTRY.size);
       const code = lib.krb5_kt_next_entry(context, keytab, entry, cursor);
@@ -92,14 +110,21 @@ export class Krb5Context {
       this.#scope.defer(() =>
         lib.krb5_free_keytab_entry_contents(context, entry)
       );
-      entries.push({
-        principal: this.#nameOf(entry[ENTRY.principal]),
-        version: new Uint32Array(entry.buffer)[ENTRY.version],
-      });
+      entries.push(entry);
     }
   }
 
   readTgt(name: string): Tgt | null {
+    const creds = this.#findTgt(name);
+    return creds && this.#describe(creds, name);
+  }
+
+  copyTgt(name: string, target: string): Tgt | null {
+    const creds = this.#findTgt(name);
+    return creds && this.#store(creds, target);
+  }
+
+  #findTgt(name: string): Struct | null {
     const lib = this.#lib, context = this.#context;
     const cache = this.#cache(name), cursor = output();
     const opened = lib.krb5_cc_start_seq_get(context, cache, cursor);
@@ -112,7 +137,7 @@ export class Krb5Context {
       if (code === KRB5_CC_END) return null;
       this.#ownCreds(code, creds);
       if (/^krbtgt\/(.+)@\1$/.test(this.#nameOf(creds[CREDS.server]))) {
-        return this.#describe(creds, name);
+        return creds;
       }
     }
   }

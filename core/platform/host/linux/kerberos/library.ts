@@ -65,6 +65,7 @@ const CALLS = {
   krb5_get_init_creds_keytab: offLoop(HANDLE, REF, HANDLE, HANDLE, INT, REF, REF),
   krb5_get_renewed_creds: offLoop(HANDLE, REF, HANDLE, HANDLE, REF),
   krb5_init_context: call(REF),
+  krb5_kt_add_entry: call(HANDLE, HANDLE, REF),
   krb5_kt_close: call(HANDLE, HANDLE),
   krb5_kt_default_name: call(HANDLE, REF, INT),
   krb5_kt_end_seq_get: call(HANDLE, HANDLE, REF),

@@ -1,6 +1,13 @@
 // `Kerberos`, implemented with MIT's library.
 
-import type { Kerberos } from "../../kerberos.ts";
+import { denoNames } from "../../deno/names.ts";
+import { HostError } from "../../host.ts";
+import {
+  type Kerberos,
+  KerberosError,
+  type ServerContext,
+} from "../../kerberos.ts";
+import { canonicalName, isAddress } from "../../name_service.ts";
 import { guardExit } from "./exit_guard.ts";
 import { GssContext } from "./gss_context.ts";
 import { Krb5Context } from "./krb5_context.ts";
@@ -9,14 +16,16 @@ import { library } from "./library.ts";
 const kerberos: Kerberos = {
   defaultRealm: () => read((context) => context.defaultRealm()),
   realmOfHost: (host) => read((context) => context.realmOfHost(host)),
+  canonicalHost,
   defaultKeytab: () => read((context) => context.defaultKeytab()),
   defaultCache: () => read((context) => context.defaultCache()),
   readKeytab: (keytab) => read((context) => context.readKeytab(keytab)),
   readTgt: (cache) => read((context) => context.readTgt(cache)),
+  copyTgt: (...args) => read((context) => context.copyTgt(...args)),
   requestTgt: (...args) => request((context) => context.requestTgt(...args)),
   renewTgt: (...args) => request((context) => context.renewTgt(...args)),
   initiate: (...args) => establish((context) => context.initiate(...args)),
-  accept: (...args) => establish((context) => context.accept(...args)),
+  accept,
   afterInBackground(delayMs: number, run: () => void): () => void {
     const timer = setTimeout(run, delayMs);
     Deno.unrefTimer(timer);
@@ -31,6 +40,45 @@ export function mitKerberos(configPath: string | null): Kerberos {
     Deno.env.set("KRB5_CONFIG", configPath);
   }
   return kerberos;
+}
+
+async function canonicalHost(host: string): Promise<string | null> {
+  try {
+    const name = await canonicalName(denoNames, host);
+    return isAddress(name) ? null : name.toLowerCase();
+  } catch (error) {
+    if (error instanceof HostError) return null;
+    throw error;
+  }
+}
+
+/**
+ * A keytab from ktutil may have the right key under another version than the KDC's, and Java
+ * accepts that. The library ignores versions only if it may use any principal of the keytab,
+ * so the second attempt gets a keytab without the other principals.
+ */
+async function accept(
+  keytab: string,
+  principal: string,
+  token: Uint8Array,
+): Promise<ServerContext> {
+  try {
+    return await establish((gss) => gss.accept(keytab, principal, token));
+  } catch (error) {
+    if (!isKeyMismatch(error)) throw error;
+    return await request((krb5) =>
+      establish((gss) =>
+        gss.accept(krb5.copyKeys(keytab, principal), null, token)
+      )
+    ).catch((second) => {
+      throw isKeyMismatch(second) ? error : second;
+    });
+  }
+}
+
+function isKeyMismatch(error: unknown): boolean {
+  return error instanceof KerberosError &&
+    (error.kind === "wrongKey" || error.kind === "wrongService");
 }
 
 function read<T>(use: (context: Krb5Context) => T): T {
