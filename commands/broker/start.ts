@@ -32,6 +32,8 @@ import {
   type NamedBrokerConfig,
   namedBrokerConfig,
 } from "../../core/tools/servers/broker_config.ts";
+import { controllerMinIsrWarnings } from "../../core/tools/configs/controller_min_isr.ts";
+import { outsideNameWarnings } from "../../core/tools/configs/outside_names.ts";
 import { configRemarks } from "../../core/tools/configs/config_warnings.ts";
 import {
   consoleFlags,
@@ -162,13 +164,13 @@ export default command({
     try {
       const kraft = kraftSettings(loaded.config);
       const { container } = loaded;
+      const node = { ...loaded, host: context.host, jaas: javaLogins(context) };
+      for (const line of await outsideNameWarnings(node, node.host)) {
+        context.note(line, WARN);
+      }
       // Stored passwords may complete the file, and are known only after connecting.
       if (loaded.config["password.encoder.secret"] === null) {
-        await checkSettings({
-          ...loaded,
-          host: context.host,
-          jaas: javaLogins(context),
-        });
+        await checkSettings(node);
       }
       if (container?.users.length || container?.initialControllers.length) {
         const { formatNewController } = await import("./_container.ts");
@@ -399,7 +401,7 @@ function hostAndPort({ host, port }: { host: string; port: number }): string {
 /** Serves until a signal or a failure, then stops the broker before its coordinator. */
 async function runBroker(
   context: ServerContext,
-  { config, open, container }: NamedBrokerConfig,
+  { config, texts, open, container }: NamedBrokerConfig,
   { broker, coordinator }: Started,
   { manager, others }: Service,
 ): Promise<void> {
@@ -410,6 +412,15 @@ async function runBroker(
   ]);
   await Promise.race([others?.untilReady(manager, interrupted), failed]);
   for (const line of open) note(line, WARN);
+  const { quorum } = coordinator;
+  const hasDefaultMinIsr = !texts.has("min.insync.replicas") &&
+    broker.broker.config["min.insync.replicas"] === 1;
+  if (quorum?.kind === "controllers" && hasDefaultMinIsr) {
+    const ids = [broker.broker.brokerId];
+    for (const line of controllerMinIsrWarnings(quorum.controllerMinIsr, ids)) {
+      note(line, WARN);
+    }
+  }
   for (const line of httpLines(broker)) note(line, STATUS);
   for (const url of broker.broker.features.get(BrokerSchemas).urls) {
     note(`schema registry on ${url}`, STATUS);

@@ -25,6 +25,8 @@ export interface ControllerQuorum {
   readonly clusterId: string | null;
   /** Of this node's metadata directory; missing if the storage was not formatted. */
   readonly directoryId?: string;
+  /** The `min.insync.replicas` of the remote controller that this node last connected to. It has no effect. */
+  readonly controllerMinIsr: number;
   /**
    * Sends a request that this broker has authorized to the quorum's leader.
    *

@@ -23,6 +23,7 @@ export function describeController(
       net.self !== null && controller.listeners.hasAdvertisedHost()
         ? net.self.host
         : "",
+    minIsr: context.config["min.insync.replicas"],
     status: {
       role: (view && roleOf(view)) ?? "none",
       originMs: net.originMs(),

@@ -58,6 +58,7 @@ const RETRIED: readonly number[] = [
 
 export class QuorumClient implements ControllerQuorum {
   readonly kind = "controllers";
+  controllerMinIsr = 1;
   readonly #context: NodeContext;
   readonly #net: QuorumNet;
   /** The controller in this process, once it runs. */
@@ -280,6 +281,7 @@ export class QuorumClient implements ControllerQuorum {
       throw new HostError("refused", "Another controller has responded first");
     })).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
     this.#net.clusterId ??= controller.clusterId;
+    this.controllerMinIsr = controller.minIsr;
     this.#reported = controller.voters ?? [];
     return io;
   }

@@ -5,6 +5,8 @@ import { ConfigSource } from "../../client/admin.ts";
 import { describeImageRules } from "../../platform/config/images/container_setup.ts";
 import { releaseServing } from "../../platform/wire/kafka/releases.ts";
 import { configRemarks } from "../configs/config_warnings.ts";
+import { outsideNameWarnings } from "../configs/outside_names.ts";
+import { loginsOrNone } from "../cli/jaas_file.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 import { startProblems } from "./start_check.ts";
@@ -28,6 +30,10 @@ export const configChecks: readonly Check[] = [{
       : [],
     ...await startProblems(file),
     ...ofRemarks(file.path, configRemarks(file)),
+    ...(await outsideNameWarnings({
+      ...file,
+      jaas: loginsOrNone(file.readJaas),
+    }, file.host)).map((note) => ({ note })),
   ],
   ofZooCfg: (file) =>
     ofRemarks(file.path, configRemarks({ ...file, unknown: [] })),

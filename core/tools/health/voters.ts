@@ -41,7 +41,7 @@ export async function describeVoters(
     readonly compare: boolean;
     readonly timeoutMs?: number;
   },
-): Promise<VoterReport | null> {
+): Promise<DescribeVotersResponse | null> {
   try {
     const options = { deadlineMs: cluster.deadline(timeoutMs) };
     const response = await (brokerId === undefined

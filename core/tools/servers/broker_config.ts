@@ -33,7 +33,7 @@ import { localNode } from "../../broker/adoption/local_node.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { provisionsOf, textOf } from "../cli/read_text.ts";
 import { checkJmxFlags, jmxSettings } from "../../platform/config/jmx_flags.ts";
-import { jvmFlags } from "../cli/jaas_file.ts";
+import { javaLogins, jvmFlags, loginsOrNone } from "../cli/jaas_file.ts";
 
 export const DEFAULT_DATA = "./kq-data";
 
@@ -173,9 +173,21 @@ function machineConfig(
     ...imageWarnings,
     ...agentWarnings((name) => process.env(name)),
     ...loaded.doubts,
-    ...kerberosWarnings(loaded),
+    ...kerberosDoubts(context, loaded),
   ];
   return { ...loaded, doubts, container };
+}
+
+/** A doubt makes `kq doctor` exit with 1. What only the JAAS file reveals is left to `outsideNameWarnings`, which does not. */
+function kerberosDoubts(
+  context: CommandContext,
+  loaded: LoadedBrokerConfig,
+): string[] {
+  if (kerberosWarnings({ ...loaded, jaas: new Map() }).length === 0) return [];
+  return kerberosWarnings({
+    ...loaded,
+    jaas: loginsOrNone(() => javaLogins(context)),
+  });
 }
 
 /** A path that the user may not access counts as existing, so that reading it reports the reason. */

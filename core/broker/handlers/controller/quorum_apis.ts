@@ -94,6 +94,7 @@ const describeVoters = serve(describeVotersRequest, describeVotersResponse, {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
     ...await controllersOf(broker).describeVoters(compare),
+    controllerMinIsr: controllersOf(broker).controllerMinIsr,
   }),
   failure: (failure) => ({ ...adminFailure(failure), voters: [] }),
 });

@@ -2,6 +2,7 @@
 // Those users are meant to have passwords, but ACLs do not distinguish mechanisms.
 
 import { superUsersOf } from "../../config/broker/broker_checks.ts";
+import type { BrokerConfig } from "../../config/broker/broker_config.ts";
 import { configOfListener } from "../../config/broker/listener_keys.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import { jaasOptions } from "../sasl/jaas_logins.ts";
@@ -11,17 +12,21 @@ import {
 } from "../sasl/unsecured_listeners.ts";
 import { RULES_KEY, shortNamer } from "./name_rules.ts";
 
-type Settings = Omit<SaslSettings, "jaas">;
-
 /** The generated super users whose names a realm is likely to have too. */
 const GENERATED_USERS = ["admin", "backup"];
 const ANY_NAME = "anyname";
 
-/** At most one line, for the start and `kq doctor`. */
-export function kerberosWarnings(settings: Settings): string[] {
-  const { config } = settings;
+/** Those of the generated super users that this node has. */
+export function generatedSuperUsers(config: BrokerConfig): string[] {
   const isGenerated = config["bootstrap.users.dir"] !== null;
   if (!isGenerated || config["authorizer.class.name"].trim() === "") return [];
+  const superUsers = superUsersOf(config["super.users"]);
+  return GENERATED_USERS.filter((user) => superUsers.has(`User:${user}`));
+}
+
+/** At most one line, for the start and `kq doctor`. */
+export function kerberosWarnings(settings: SaslSettings): string[] {
+  if (generatedSuperUsers(settings.config).length === 0) return [];
   try {
     return listenersWith(settings, "GSSAPI").flatMap(({ name }) =>
       warningOf(settings, name) ?? []
@@ -34,14 +39,14 @@ export function kerberosWarnings(settings: Settings): string[] {
 }
 
 function warningOf(
-  { config, texts }: Settings,
+  { config, texts, jaas }: SaslSettings,
   listener: string,
 ): string | null {
   const options = jaasOptions({
     listener,
     mechanism: "GSSAPI",
     texts,
-    sections: new Map(),
+    sections: jaas,
   });
   const realm = options?.get("principal")?.split("@")[1] ?? "REALM";
   const rules = configOfListener(config, texts, listener, "GSSAPI")[RULES_KEY]
@@ -53,10 +58,7 @@ function warningOf(
       rule?.(name + suffix, realm) === name
     );
   };
-  const superUsers = superUsersOf(config["super.users"]);
-  const principals = GENERATED_USERS.filter((user) =>
-    superUsers.has(`User:${user}`)
-  ).flatMap((user) => {
+  const principals = generatedSuperUsers(config).flatMap((user) => {
     const suffix = [`@${realm}`, `/HOST@${realm}`].find((suffix) =>
       isMappedByChance(user, suffix)
     );

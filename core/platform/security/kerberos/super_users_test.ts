@@ -22,7 +22,11 @@ function warningsWith(
   }));
   if (text === null) texts.delete(key);
   else texts.set(key, text);
-  return kerberosWarnings({ config: readConfig(brokerConfig, texts), texts });
+  return kerberosWarnings({
+    config: readConfig(brokerConfig, texts),
+    texts,
+    jaas: new Map(),
+  });
 }
 
 Deno.test("a rule that maps any name to a generated super user gets a warning, whose remedy works", () => {

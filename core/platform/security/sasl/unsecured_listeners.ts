@@ -99,7 +99,8 @@ export function unsecuredWarning(listener: string): string {
     "sasl.oauthbearer.jwks.endpoint.url";
 }
 
-function listenersOf(config: BrokerConfig): BrokerListener[] {
+/** The listeners of a node's broker and of its controller. */
+export function listenersOf(config: BrokerConfig): BrokerListener[] {
   return [
     ...brokerListeners(config),
     ...kraftSettings(config)?.listeners ?? [],

@@ -35,6 +35,8 @@ export const describeVotersResponse = message({
         setAside: { array: { path: "string", reason: "string" } },
       },
     },
+    /** The `min.insync.replicas` of the remote controller that the responding node last connected to. */
+    controllerMinIsr: { type: "int32", tag: 0, default: 1 },
   },
 });
 

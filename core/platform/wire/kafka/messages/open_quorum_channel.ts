@@ -70,6 +70,8 @@ export const openQuorumChannelResponse = message({
     },
     /** The host that the controller's settings advertise; empty if they name none, and from an older release. */
     advertisedHost: { type: "string", tag: 1, default: "" },
+    /** The `min.insync.replicas` in the controller's settings. */
+    minIsr: { type: "int32", tag: 2, default: 1 },
   },
 });
 
