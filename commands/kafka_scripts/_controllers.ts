@@ -12,6 +12,7 @@ import {
   describeClusterResponse,
 } from "../../core/platform/wire/kafka/messages/describe_cluster.ts";
 import { connected, serverFlags, text } from "./_script.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const DESCRIBE_CLUSTER = exchange(
   describeClusterRequest,
@@ -35,6 +36,14 @@ export function withNodes<T>(
   use: (admin: Admin, cluster: DescribeClusterResponse) => Promise<T>,
 ): Promise<T> {
   const controllers = flags["bootstrap-controller"];
+  if (controllers !== undefined) {
+    warnIgnored(
+      context,
+      flags,
+      ["bootstrap-server"],
+      "with --bootstrap-controller",
+    );
+  }
   return connected(context, {
     ...flags,
     "bootstrap-server": controllers ?? flags["bootstrap-server"],

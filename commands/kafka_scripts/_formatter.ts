@@ -10,6 +10,7 @@ import { wantsLegacyOutput } from "./_legacy_output.ts";
 import { type MessageFormat, messageFormat } from "./_message_format.ts";
 import { offsetsFormat, offsetsTextFormat } from "./_offsets_format.ts";
 import { text, texts } from "./_script.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 export const FORMATTER_FLAGS = {
   "formatter": text(
@@ -34,6 +35,12 @@ export function formatOf(
 ): MessageFormat {
   const formatter = flags.formatter?.split(/[.$]/).at(-1);
   if (formatter === "OffsetsMessageFormatter") {
+    warnIgnored(context, flags, [
+      "formatter-property",
+      "formatter-config",
+      "key-deserializer",
+      "value-deserializer",
+    ], `with ${formatter}`);
     return flags.formatter!.startsWith("kafka.coordinator.") &&
         wantsLegacyOutput(context)
       ? offsetsTextFormat

@@ -10,7 +10,6 @@ import type {
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import {
-  actionOf,
   callKq,
   connected,
   exitCodeOfPrinted,
@@ -38,12 +37,16 @@ import {
   KafkaError,
 } from "../../core/platform/wire/kafka/errors.ts";
 import { asError } from "../../core/client/client_error.ts";
+import { type ActionFlags, actionOfFlags, keysOf } from "./_actions.ts";
+import {
+  givenFlags,
+  rejectFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 
 type GroupKind = "consumer" | "share";
 
-const RESET_FLAGS = {
-  "topic": texts("A topic, or some of its partitions (orders:0,2)"),
-  "all-topics": on("All topics for which the group has offsets"),
+const TARGET_FLAGS = {
   "to-earliest": on("Reset to the earliest offset"),
   "to-latest": on("Reset to the latest offset"),
   "to-current": on("Reset to the committed offset"),
@@ -54,6 +57,12 @@ const RESET_FLAGS = {
   "by-duration": text("Reset to a duration before now, such as PT1H"),
   "shift-by": text("Shift by this many records"),
   "from-file": text("Reset to the offsets in a CSV file"),
+} as const;
+
+const RESET_FLAGS = {
+  "topic": texts("A topic, or some of its partitions (orders:0,2)"),
+  "all-topics": on("All topics for which the group has offsets"),
+  ...TARGET_FLAGS,
   "all-groups": on("All groups"),
   "group": texts("A group"),
   "execute": on("Apply the reset"),
@@ -79,7 +88,77 @@ export const GROUP_FLAGS = {
 
 export type GroupFlags = FlagValues<typeof GROUP_FLAGS> & {
   readonly verbose?: boolean;
+  /** Only for consumer groups. */
+  readonly type?: boolean;
 };
+
+const CONNECTION = keysOf(serverFlags);
+const TARGETS = keysOf(TARGET_FLAGS);
+/** The tables of `--describe`, by precedence. */
+const VIEWS = ["members", "state", "offsets"] as const;
+const RESET_ADVICE = "to move offsets, use --reset-offsets";
+
+const NOT_FOR_DELETION = [
+  [TARGETS, RESET_ADVICE],
+  [["export"], "nothing would be saved; run kq offset export first"],
+  [
+    ["members"],
+    "offsets would be deleted, not members; --describe --members lists the members",
+  ],
+] as const;
+
+const ACTION_FLAGS = {
+  "list": { uses: [...CONNECTION, "state", "type"] },
+  "describe": { uses: [...CONNECTION, ...VIEWS, "group", "all-groups"] },
+  "delete": {
+    uses: [...CONNECTION, "group", "all-groups"],
+    rejects: [
+      [
+        ["topic"],
+        "the group's offsets of all topics would be deleted; for one topic, use --delete-offsets",
+      ],
+      [["dry-run"], "for a preview, use kq group delete --dry-run"],
+      ...NOT_FOR_DELETION,
+    ],
+  },
+  "reset-offsets": { uses: [...CONNECTION, ...keysOf(RESET_FLAGS), "export"] },
+  "delete-offsets": {
+    uses: [...CONNECTION, "group", "topic"],
+    rejects: [
+      [
+        ["all-groups", "all-topics", "dry-run"],
+        "use kq offset delete, which has this flag",
+      ],
+      ...NOT_FOR_DELETION,
+    ],
+  },
+} satisfies ActionFlags<GroupFlags>;
+
+/** Checks the flags whose effect depends on another flag than the action. */
+function checkCombinations(context: CommandContext, flags: GroupFlags): void {
+  if (flags.execute && !flags["reset-offsets"]) {
+    rejectFlags(
+      flags,
+      TARGETS,
+      "without --reset-offsets",
+      "no offset would change",
+    );
+  }
+  if (flags.delete && flags["all-groups"]) {
+    rejectFlags(
+      flags,
+      ["group"],
+      "with --all-groups",
+      "every group would be deleted; omit one of the two flags",
+    );
+  }
+  if (!flags.describe) return;
+  if (flags["all-groups"]) {
+    warnIgnored(context, flags, ["group"], "with --all-groups");
+  }
+  const [view, ...others] = givenFlags(flags, VIEWS);
+  warnIgnored(context, flags, others, `with --${view}`);
+}
 
 /** One call of a script, once it is connected. */
 export interface GroupCall<F extends GroupFlags = GroupFlags> {
@@ -111,13 +190,8 @@ export function runGroupScript<F extends GroupFlags>(
   actions: GroupActions<F>,
 ): Promise<number | void> {
   const { kind } = actions;
-  const action = actionOf(flags, [
-    "list",
-    "describe",
-    "delete",
-    "reset-offsets",
-    "delete-offsets",
-  ]);
+  const action = actionOfFlags(context, flags as GroupFlags, ACTION_FLAGS);
+  checkCombinations(context, flags);
   if (action !== "list" && flags.group.length === 0 && !flags["all-groups"]) {
     throw new UsageError(`--${action} needs --group or --all-groups`);
   }
@@ -268,13 +342,12 @@ async function resetOffsets(
   // For kq a negative offset counts from the end; Kafka moves it to the earliest.
   const offset = flags["to-offset"]?.replace(/^-\d+$/, "0").replace(/^\+/, "");
   const given = { ...flags, "to-datetime": time, "to-offset": offset };
-  const names = Object.keys(RESET_FLAGS) as (keyof typeof RESET_FLAGS)[];
   const { code, output } = await callKq(context, flags, [
     "offset",
     "reset",
     "--output=json",
     ...kind === "share" ? ["--share"] : [],
-    ...passOn(given, ...names),
+    ...passOn(given, ...keysOf(RESET_FLAGS)),
   ]);
   if (output === "") return code;
   const changes: {

@@ -1,4 +1,4 @@
-// What Apache Kafka's scripts share: connection flags, actions, tables, and calls of kq's
+// What Apache Kafka's scripts share: connection flags, tables, and calls of kq's
 // own commands.
 
 import { withAdminOf } from "../../core/tools/connection/connect.ts";
@@ -69,20 +69,6 @@ export async function connected<T>(
     context,
     await configOf(context, flags),
     (admin) => use(admin).finally(watchRetries(context, admin.cluster)),
-  );
-}
-
-/** @throws {UsageError} Unless exactly one of these flags is given. */
-export function actionOf<const K extends string>(
-  flags: { readonly [name in NoInfer<K>]: unknown },
-  names: readonly K[],
-): K {
-  const given = names.filter((name) =>
-    flags[name] !== false && flags[name] !== undefined
-  );
-  if (given.length === 1) return given[0];
-  throw new UsageError(
-    `specify exactly one of ${names.map((name) => `--${name}`).join(", ")}`,
   );
 }
 

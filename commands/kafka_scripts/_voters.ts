@@ -19,6 +19,11 @@ import {
 import { expectSuccess, nodeFlags, withQuorum } from "./_controllers.ts";
 import { on, required, text, whole } from "./_script.ts";
 import { ZERO_UUID } from "../../core/platform/wire/kafka/schema.ts";
+import { keysOf } from "./_actions.ts";
+import {
+  rejectFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 
 const ADD_VOTER = exchange(addRaftVoterRequest, addRaftVoterResponse);
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
@@ -65,6 +70,17 @@ export async function addController(
   }
   // Unformatted storage has no directory id; kq identifies a voter by its node id.
   const { directoryId = ZERO_UUID } = identity;
+  const own = {
+    "controller-id": settings.nodeId,
+    "controller-directory-id": directoryId,
+  };
+  rejectFlags(
+    flags,
+    keysOf(own).filter((name) => flags[name] !== own[name]),
+    "with add-controller",
+    `${file} belongs to controller ${settings.nodeId} with directory id ${directoryId}; pass the new controller's file as --command-config`,
+  );
+  warnIgnored(context, flags, keysOf(own), "with add-controller");
   const listeners = settings.listeners.map((listener) => {
     const { host, port } = listener.advertised ?? listener;
     return { name: listener.name, host: host || "localhost", port };

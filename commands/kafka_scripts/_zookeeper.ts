@@ -20,6 +20,7 @@ import { formatAddress } from "../../core/platform/rpc/client.ts";
 import { withZnodes } from "../../core/tools/zookeeper/with_znodes.ts";
 import { zkTlsFlags } from "../../core/tools/zookeeper/zk_tls.ts";
 import { configOf, connected, serverFlags, text } from "./_script.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const TIMEOUT_MS = 30_000;
 const RETRY_BACKOFF_MS = 500;
@@ -56,7 +57,15 @@ export async function withBootstrapServer<F extends Flags>(
   flags: F,
 ): Promise<F> {
   const { zookeeper } = flags;
-  if (zookeeper === undefined) return flags;
+  if (zookeeper === undefined) {
+    warnIgnored(
+      context,
+      flags,
+      ["zk-tls-config-file"],
+      "without --zookeeper",
+    );
+    return flags;
+  }
   if (flags["bootstrap-server"] !== undefined) {
     throw new UsageError(
       "--zookeeper and --bootstrap-server are mutually exclusive",

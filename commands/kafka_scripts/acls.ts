@@ -20,7 +20,6 @@ import {
   wordOf,
 } from "../../core/platform/security/acl/rule.ts";
 import {
-  actionOf,
   connected,
   expectAll,
   on,
@@ -33,6 +32,11 @@ import { printingFailure } from "./_failures.ts";
 import type { AclAdmin } from "./_acl_znodes.ts";
 import { zkTlsFlags } from "../../core/tools/zookeeper/zk_tls.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { type ActionFlags, actionOfFlags, keysOf } from "./_actions.ts";
+import {
+  rejectFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 
 const ANY = 1;
 const PATTERN_TYPES = { Any: ANY, Match: 2, ...patternTypes };
@@ -88,6 +92,40 @@ const ROLES: Readonly<
   consumer: { Topic: ["Read", "Describe"], Group: ["Read"] },
 };
 
+const RESOURCE_FLAGS = {
+  Topic: "topic",
+  Group: "group",
+  Cluster: "cluster",
+  TransactionalId: "transactional-id",
+  DelegationToken: "delegation-token",
+  User: "user-principal",
+} as const satisfies Record<ResourceType, keyof Flags>;
+
+const COMMON = [
+  ...keysOf({ ...serverFlags, ...zkTlsFlags }),
+  "authorizer",
+  "authorizer-properties",
+  ...Object.values(RESOURCE_FLAGS),
+  "resource-pattern-type",
+  "idempotent",
+  "principal",
+] as const;
+const ENTRY = [
+  "allow-principal",
+  "deny-principal",
+  "allow-host",
+  "deny-host",
+  "operation",
+  "producer",
+  "consumer",
+] as const;
+
+const ACTION_FLAGS = {
+  add: { uses: [...COMMON, ...ENTRY] },
+  remove: { uses: [...COMMON, ...ENTRY, "force"] },
+  list: { uses: COMMON },
+} satisfies ActionFlags<Flags>;
+
 export default command({
   args: [],
   flags: FLAGS,
@@ -95,7 +133,7 @@ export default command({
     "kq kafka-acls.sh --bootstrap-server localhost:9092 --add --allow-principal User:alice --producer --topic orders",
   ],
   run(context, { flags }) {
-    const action = actionOf(flags, ["add", "remove", "list"]);
+    const action = actionOfFlags(context, flags, ACTION_FLAGS);
     const resources = resourcesOf(flags);
     if (action !== "list" && resources.length === 0) {
       throw new UsageError(
@@ -108,6 +146,30 @@ export default command({
     if (
       flags.consumer && (flags.topic.length === 0 || flags.group.length === 0)
     ) throw new UsageError("--consumer needs --topic and --group");
+    if (action !== "list") {
+      checkPrincipals(context, flags);
+      checkOperations(context, flags, resources);
+    } else if (resources.length === 0) {
+      warnIgnored(
+        context,
+        flags,
+        ["resource-pattern-type"],
+        "without a resource",
+      );
+    }
+    if (usesZnodes(flags)) {
+      warnIgnored(
+        context,
+        flags,
+        ["command-config"],
+        "with --authorizer-properties",
+      );
+    } else {warnIgnored(
+        context,
+        flags,
+        ["zk-tls-config-file"],
+        "without --authorizer-properties",
+      );}
     const act = async (admin: AclAdmin) => {
       await ({ add, remove, list })[action](context, admin, flags, resources);
       if (usesZnodes(flags) && action !== "list") {
@@ -126,6 +188,96 @@ export default command({
     );
   },
 });
+
+/** Hosts and operations apply only to the principals of `--allow-principal` and `--deny-principal`. */
+function checkPrincipals(context: CommandContext, flags: Flags): void {
+  const named = [...flags["allow-principal"], ...flags["deny-principal"]];
+  if (!flags.principal.every((principal) => named.includes(principal))) {
+    rejectFlags(
+      flags,
+      ["principal"],
+      "without --list",
+      "use --allow-principal or --deny-principal",
+    );
+  }
+  warnIgnored(context, flags, ["principal"], "without --list");
+  for (const side of ["allow", "deny"] as const) {
+    if (flags[`${side}-principal`].length > 0) continue;
+    const name = `${side}-host` as const;
+    const condition = `without --${side}-principal`;
+    if (
+      flags[name].some((host) => host !== "*") || flags.add && side === "deny"
+    ) {
+      rejectFlags(
+        flags,
+        [name],
+        condition,
+        `the host would be ignored; add --${side}-principal`,
+      );
+    }
+    warnIgnored(context, flags, [name], condition);
+  }
+  if (!flags.remove || named.length > 0) return;
+  const isAll = flags.operation.some((name) =>
+    findWord(operations, name) === "All"
+  );
+  rejectFlags(
+    flags,
+    [
+      "producer",
+      "consumer",
+      "idempotent",
+      ...isAll ? [] : ["operation"] as const,
+    ],
+    "without a principal",
+    "all ACLs of the resource would be removed; add --allow-principal or --deny-principal",
+  );
+  warnIgnored(context, flags, ["operation"], "without a principal");
+}
+
+/** `--producer` and `--consumer` replace `--operation`, and cover only some resource types. */
+function checkOperations(
+  context: CommandContext,
+  flags: Flags,
+  resources: readonly Resource[],
+): void {
+  const asked = flags.operation.map((name) => findWord(operations, name));
+  if (!flags.producer && !flags.consumer) {
+    const isCovered = asked.includes("IdempotentWrite") ||
+      flags.cluster && asked.includes("All");
+    if (!isCovered) {
+      rejectFlags(
+        flags,
+        ["idempotent"],
+        "without --producer",
+        "other operations on the cluster would be affected; use --cluster --operation IdempotentWrite",
+      );
+    }
+    if (flags.cluster) {
+      warnIgnored(context, flags, ["idempotent"], "without --producer");
+    }
+    return;
+  }
+  const condition = flags.producer ? "with --producer" : "with --consumer";
+  const covered = resources.flatMap(({ resourceType }) =>
+    operationsFor(flags, wordOf(resourceTypes, resourceType)!)
+  );
+  if (!asked.every((operation) => operation && covered.includes(operation))) {
+    rejectFlags(
+      flags,
+      ["operation"],
+      condition,
+      "the role has other operations; run a second command with --operation",
+    );
+  }
+  const unused = keysOf(RESOURCE_FLAGS).filter((type) =>
+    operationsFor(flags, type).length === 0
+  );
+  warnIgnored(context, flags, [
+    "operation",
+    ...unused.map((type) => RESOURCE_FLAGS[type]),
+  ], condition);
+}
 
 function resourcesOf(flags: Flags): Resource[] {
   const patternType = findWord(

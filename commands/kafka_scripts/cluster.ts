@@ -1,7 +1,6 @@
 // kafka-cluster.sh
 
 import { command } from "../../core/tools/cli/command.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { exchange } from "../../core/platform/rpc/exchange.ts";
 import {
   unregisterBrokerRequest,
@@ -9,12 +8,19 @@ import {
 } from "../../core/platform/wire/kafka/messages/unregister_broker.ts";
 import { expectSuccess, nodeFlags, withNodes } from "./_controllers.ts";
 import { on, required, table, whole } from "./_script.ts";
+import { actionOfWord, keysOf } from "./_actions.ts";
 
 const UNREGISTER = exchange(unregisterBrokerRequest, unregisterBrokerResponse);
-const ACTIONS = ["cluster-id", "list-endpoints", "unregister"];
+const CONNECTION = keysOf(nodeFlags);
+
+const ACTION_FLAGS = {
+  "cluster-id": { uses: CONNECTION },
+  "list-endpoints": { uses: [...CONNECTION, "include-fenced-brokers"] },
+  "unregister": { uses: [...CONNECTION, "id"] },
+} as const;
 
 export default command({
-  args: [{ name: "ACTION", doc: ACTIONS.join(", ") }],
+  args: [{ name: "ACTION", doc: keysOf(ACTION_FLAGS).join(", ") }],
   flags: {
     "id": { ...whole("With unregister: the broker"), short: "i" },
     "include-fenced-brokers": on(
@@ -34,12 +40,8 @@ export default command({
   examples: [
     "kq kafka-cluster.sh cluster-id --bootstrap-server localhost:9092",
   ],
-  run(context, { flags, args: [action] }) {
-    if (!ACTIONS.includes(action)) {
-      throw new UsageError(
-        `expected one of ${ACTIONS.join(", ")}, got ${JSON.stringify(action)}`,
-      );
-    }
+  run(context, { flags, args: [word] }) {
+    const action = actionOfWord(context, flags, ACTION_FLAGS, word);
     const { out } = context;
     return withNodes(
       context,

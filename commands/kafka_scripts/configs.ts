@@ -20,11 +20,16 @@ import {
   QUOTA_TYPES,
   zookeeperEntityText,
 } from "./_quota_configs.ts";
-import { actionOf, on, text, texts } from "./_script.ts";
+import { on, text, texts } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
 import { errorNameOf } from "../../core/tools/cli/java_exception.ts";
 import { wantsLegacyOutput } from "./_legacy_output.ts";
 import { alterConfigs } from "./_alter_configs.ts";
+import { type ActionFlags, actionOfFlags, keysOf } from "./_actions.ts";
+import {
+  rejectFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 
 /** By entity type: the resource type, and the source of its own settings. */
 const RESOURCES: Readonly<
@@ -56,13 +61,7 @@ const SOURCES = [
   "DYNAMIC_GROUP_CONFIG",
 ];
 
-const FLAGS = {
-  "describe": on("Show settings"),
-  "alter": on("Change settings"),
-  "all": on("With --describe: also settings that are not set on the entity"),
-  "add-config": text("Settings to set: KEY=VALUE,KEY=[A,B]"),
-  "add-config-file": text("A .properties file with settings to set"),
-  "delete-config": texts("Settings to delete: KEY,KEY"),
+const ENTITY_FLAGS = {
   "entity-type": texts(
     "topics, brokers, broker-loggers, groups, users, clients, ips or client-metrics",
   ),
@@ -79,9 +78,30 @@ const FLAGS = {
   "user-defaults": on("The defaults of all users"),
   "client-defaults": on("The defaults of all clients"),
   "ip-defaults": on("The defaults of all IP addresses"),
+} as const;
+
+const FLAGS = {
+  "describe": on("Show settings"),
+  "alter": on("Change settings"),
+  "all": on("With --describe: also settings that are not set on the entity"),
+  "add-config": text("Settings to set: KEY=VALUE,KEY=[A,B]"),
+  "add-config-file": text("A .properties file with settings to set"),
+  "delete-config": texts("Settings to delete: KEY,KEY"),
+  ...ENTITY_FLAGS,
   "force": on("Has no effect"),
   ...serverOrZookeeperFlags,
 } as const;
+
+const COMMON = keysOf({ ...ENTITY_FLAGS, ...serverOrZookeeperFlags });
+const CHANGES = ["add-config", "add-config-file", "delete-config"] as const;
+
+const ACTION_FLAGS = {
+  describe: {
+    uses: [...COMMON, "all"],
+    rejects: [[CHANGES, "to change settings, use --alter"]],
+  },
+  alter: { uses: [...COMMON, ...CHANGES] },
+} satisfies ActionFlags<FlagValues<typeof FLAGS>>;
 
 type Flags = FlagValues<typeof FLAGS> & {
   /** Whether the output is that of Kafka 2.8. */
@@ -98,13 +118,15 @@ export default command({
     const isLegacy = given.zookeeper !== undefined &&
       wantsLegacyOutput(context);
     const flags = { ...given, isLegacy };
-    const action = actionOf(flags, ["describe", "alter"]);
-    const entities = entitiesOf(flags, argv);
+    const action = actionOfFlags(context, given, ACTION_FLAGS);
+    const entities = entitiesOf(context, flags, argv);
     const hasQuotas = entities.every(({ type }) =>
       Object.hasOwn(QUOTA_TYPES, type)
     );
     if (
-      entities.length === 0 ||
+      entities.length === 0 || new Set(entities.map(({ type }) =>
+          type
+        )).size < entities.length ||
       !hasQuotas &&
         (entities.length > 1 || !Object.hasOwn(RESOURCES, entities[0].type))
     ) {
@@ -114,12 +136,23 @@ export default command({
         }), or users and clients`,
       );
     }
+    if (hasQuotas && action === "describe") {
+      warnIgnored(context, flags, [
+        "all",
+      ], "on quotas");
+    }
     const changes = action === "alter" ? await changesOf(context, flags) : null;
     // The brokers' own user must exist before they can start.
     if (
       flags.zookeeper !== undefined && changes !== null &&
       [...changes.keys()].every(scramMechanism)
     ) {
+      warnIgnored(
+        context,
+        flags,
+        ["bootstrap-server", "command-config"],
+        "on SCRAM credentials with --zookeeper",
+      );
       return withZnodes(
         context,
         flags.zookeeper,
@@ -153,13 +186,17 @@ export default command({
 });
 
 /** The n-th `--entity-type` goes with the n-th `--entity-name` or `--entity-default`. */
-function entitiesOf(flags: Flags, argv: readonly string[]): Entity[] {
+function entitiesOf(
+  context: CommandContext,
+  flags: Flags,
+  argv: readonly string[],
+): Entity[] {
   const given = [...flags["entity-name"]];
   const names = argv.filter((word) =>
     /^--entity-(name|default)(=|$)/.test(word)
   )
     .map((word) => word.startsWith("--entity-name") ? given.shift() : null);
-  return [
+  const entities = [
     ...flags["entity-type"].map((type, index) => ({
       type,
       name: names[index],
@@ -183,6 +220,22 @@ function entitiesOf(flags: Flags, argv: readonly string[]): Entity[] {
         name: null,
       })),
   ];
+  for (const name of names.slice(flags["entity-type"].length)) {
+    const flag = name === null ? "entity-default" : "entity-name";
+    const condition = "without its own --entity-type";
+    if (flags.alter && !entities.some((entity) => entity.name === name)) {
+      rejectFlags(
+        flags,
+        [flag],
+        condition,
+        `${
+          name ?? "the default"
+        } would not be changed; run one command for each entity`,
+      );
+    }
+    warnIgnored(context, flags, [flag], condition);
+  }
+  return entities;
 }
 
 /** `null` deletes a setting. */
@@ -207,6 +260,11 @@ async function changesOf(
     changes.set(key, value.trim().replace(/^\[(.*)\]$/s, "$1"));
   }
   for (const key of flags["delete-config"].flatMap((keys) => keys.split(","))) {
+    if (typeof changes.get(key.trim()) === "string") {
+      throw new UsageError(
+        `${key.trim()} is both added and deleted: to replace its value, omit --delete-config`,
+      );
+    }
     changes.set(key.trim(), null);
   }
   if (changes.size === 0) {

@@ -18,15 +18,7 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import { PrintedOffsets } from "../../core/tools/records/printed_offsets.ts";
 import type { MessageFormat } from "./_message_format.ts";
 import { formatOf, FORMATTER_FLAGS } from "./_formatter.ts";
-import {
-  actionOf,
-  configOf,
-  on,
-  serverFlags,
-  text,
-  texts,
-  whole,
-} from "./_script.ts";
+import { configOf, on, serverFlags, text, texts, whole } from "./_script.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
 import {
@@ -36,6 +28,8 @@ import {
 import { DeniedTopicError } from "../../core/client/group/denied_topics.ts";
 import { clientDenial, CONSUMER_FAILURE, watchRetries } from "./_failures.ts";
 import { serverOrZookeeperFlags, withBootstrapServer } from "./_zookeeper.ts";
+import { oneOf } from "./_actions.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const POLL_MS = 500;
 /**
@@ -85,7 +79,16 @@ export default command({
   ],
   finishesItself: true,
   async run(context, { flags }) {
-    actionOf(flags, ["topic", "include"]);
+    oneOf(flags, ["topic", "include"]);
+    warnIgnored(context, flags, ["new-consumer"], "in kq");
+    if (flags.offset !== undefined) {
+      warnIgnored(
+        context,
+        flags,
+        ["from-beginning"],
+        "on the start position with --offset",
+      );
+    }
     const strict = formatOf(context, flags);
     const format = flags["skip-message-on-error"]
       ? skipping(context, strict)

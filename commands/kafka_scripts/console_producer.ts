@@ -49,6 +49,7 @@ import {
   uncompressedLimit,
 } from "../../core/tools/records/input_limit.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 /** Flags that set a producer setting. */
 const SETTINGS = {
@@ -103,6 +104,14 @@ export default command({
   finishesItself: true,
   async run(context, { flags }) {
     const topic = required(flags, "topic");
+    if (flags["max-partition-memory-bytes"] !== undefined) {
+      warnIgnored(
+        context,
+        flags,
+        ["batch-size"],
+        "with --max-partition-memory-bytes",
+      );
+    }
     const path = flags["reader-config"];
     const parse = lineParser(
       new Map([

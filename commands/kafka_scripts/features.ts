@@ -23,15 +23,9 @@ import {
 import { nodeFlags, withQuorum } from "./_controllers.ts";
 import { featureLevels, releaseLevel } from "./_features.ts";
 import { on, text, texts } from "./_script.ts";
+import { type ActionFlags, actionOfWord, keysOf } from "./_actions.ts";
 
 const UPDATE_FEATURES = exchange(updateFeaturesRequest, updateFeaturesResponse);
-const ACTIONS = [
-  "describe",
-  "upgrade",
-  "downgrade",
-  "disable",
-  "version-mapping",
-];
 
 const UpgradeType = { UPGRADE: 1, SAFE_DOWNGRADE: 2, UNSAFE_DOWNGRADE: 3 };
 
@@ -46,16 +40,28 @@ const FLAGS = {
 
 type Flags = FlagValues<typeof FLAGS>;
 
+const CONNECTION = keysOf(nodeFlags);
+const UPDATE = [...CONNECTION, "feature", "dry-run"] as const;
+const RELEASE = ["release-version", "metadata"] as const;
+
+const ACTION_FLAGS = {
+  "describe": { uses: CONNECTION },
+  "upgrade": { uses: [...UPDATE, ...RELEASE] },
+  "downgrade": { uses: [...UPDATE, ...RELEASE, "unsafe"] },
+  "disable": {
+    uses: [...UPDATE, "unsafe"],
+    rejects: [[RELEASE, "to lower a level, use downgrade"]],
+  },
+
+  "version-mapping": { uses: ["release-version"] },
+} satisfies ActionFlags<Flags>;
+
 export default command({
-  args: [{ name: "ACTION", doc: ACTIONS.join(", ") }],
+  args: [{ name: "ACTION", doc: keysOf(ACTION_FLAGS).join(", ") }],
   flags: FLAGS,
   examples: ["kq kafka-features.sh --bootstrap-server localhost:9092 describe"],
-  async run(context, { flags, args: [action] }) {
-    if (!ACTIONS.includes(action)) {
-      throw new UsageError(
-        `expected one of ${ACTIONS.join(", ")}, got ${JSON.stringify(action)}`,
-      );
-    }
+  async run(context, { flags, args: [word] }) {
+    const action = actionOfWord(context, flags, ACTION_FLAGS, word);
     if (action === "version-mapping") {
       return await context.out.text(mappingOf(flags["release-version"]));
     }
@@ -108,7 +114,13 @@ function wantedLevels(flags: Flags, action: string): [string, number][] {
     ? featureLevels(feature)
     : defaultFeatures(releaseLevel(release));
   if (metadata !== undefined) {
-    levels.set(METADATA_VERSION, releaseLevel(metadata));
+    const level = releaseLevel(metadata);
+    if ((levels.get(METADATA_VERSION) ?? level) !== level) {
+      throw new UsageError(
+        `--metadata and --feature give different levels of ${METADATA_VERSION}: omit one of them`,
+      );
+    }
+    levels.set(METADATA_VERSION, level);
   }
   if (levels.size === 0) {
     throw new UsageError(`specify at least one feature to ${action}`);

@@ -9,6 +9,7 @@ import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import { connected, on, serverFlags, text, whole } from "./_script.ts";
 import { exceptionText } from "../../core/tools/cli/java_exception.ts";
 import { noteIfRestricted } from "./_failures.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 /** The special timestamps of ListOffsets: -1, -2 and so on. */
 const TIMES = [
@@ -42,6 +43,15 @@ export default command({
     "kq kafka-get-offsets.sh --bootstrap-server localhost:9092 --topic orders",
   ],
   run(context, { flags }) {
+    warnIgnored(context, flags, ["offsets", "max-wait-ms"], "in kq");
+    if (flags["topic-partitions"] !== undefined) {
+      warnIgnored(
+        context,
+        flags,
+        ["topic", "partitions"],
+        "with --topic-partitions",
+      );
+    }
     const { time = "latest", topic = "", partitions = "" } = flags;
     const timestampMs = TIMES.includes(time)
       ? -1 - TIMES.indexOf(time)

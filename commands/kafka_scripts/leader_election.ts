@@ -10,7 +10,6 @@ import {
 } from "../../core/tools/reassignment/reassignment_file.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
-  actionOf,
   connected,
   on,
   required,
@@ -24,11 +23,21 @@ import {
   withKeyWords,
 } from "../../core/tools/cli/java_exception.ts";
 import { printingFailure } from "./_failures.ts";
+import { actionOfFlags, keysOf } from "./_actions.ts";
 
 const FAILURES: Readonly<Record<string, string>> = {
   CLUSTER_AUTHORIZATION_FAILED: "Not authorized to perform leader election",
   REQUEST_TIMED_OUT: "Timeout waiting for election results",
 };
+
+const COMMON = ["election-type", ...keysOf(serverFlags)] as const;
+const MANY_PARTITIONS = {
+  uses: COMMON,
+  rejects: [[
+    ["partition"],
+    "other partitions would get an election too; use --topic with --partition",
+  ]],
+} as const;
 
 export default command({
   args: [],
@@ -52,11 +61,11 @@ export default command({
     if (type !== "preferred" && type !== "unclean") {
       throw new UsageError("--election-type: expected preferred or unclean");
     }
-    const scope = actionOf(flags, [
-      "topic",
-      "all-topic-partitions",
-      "path-to-json-file",
-    ]);
+    const scope = actionOfFlags(context, flags, {
+      "topic": { uses: [...COMMON, "partition"] },
+      "all-topic-partitions": MANY_PARTITIONS,
+      "path-to-json-file": MANY_PARTITIONS,
+    });
     const path = flags["path-to-json-file"];
     const partitions = scope === "topic"
       ? [{ topic: flags.topic!, partition: required(flags, "partition") }]

@@ -3,15 +3,9 @@
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import {
-  actionOf,
-  connected,
-  expectAll,
-  on,
-  serverFlags,
-  text,
-} from "./_script.ts";
+import { connected, expectAll, on, serverFlags, text } from "./_script.ts";
 import { exceptionText } from "../../core/tools/cli/java_exception.ts";
+import { oneOf } from "./_actions.ts";
 
 export default command({
   args: [],
@@ -25,7 +19,7 @@ export default command({
     "kq kafka-log-dirs.sh --bootstrap-server localhost:9092 --describe",
   ],
   async run(context, { flags }) {
-    actionOf(flags, ["describe"]);
+    oneOf(flags, ["describe"]);
     const ids = flags["broker-list"]
       ? parseBrokerIds("--broker-list", flags["broker-list"])
       : undefined;

@@ -1,7 +1,6 @@
 // kafka-metadata-quorum.sh
 
 import { command } from "../../core/tools/cli/command.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { ZERO_UUID } from "../../core/replication/metadata/uuid.ts";
 import { exchange } from "../../core/platform/rpc/exchange.ts";
 import {
@@ -9,9 +8,11 @@ import {
   type DescribeQuorumResponse,
   describeQuorumResponse,
 } from "../../core/platform/wire/kafka/messages/describe_quorum.ts";
-import { expectSuccess, withQuorum } from "./_controllers.ts";
-import { actionOf, on, table } from "./_script.ts";
+import { expectSuccess, nodeFlags, withQuorum } from "./_controllers.ts";
+import { on, table } from "./_script.ts";
 import { addController, removeController, voterFlags } from "./_voters.ts";
+import { actionOfWord, keysOf, oneOf } from "./_actions.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
 const REQUEST = {
@@ -22,6 +23,14 @@ const REQUEST = {
 };
 
 type Quorum = DescribeQuorumResponse["topics"][number]["partitions"][number];
+
+const ACTION_FLAGS = {
+  "describe": {
+    uses: [...keysOf(nodeFlags), "status", "replication", "human-readable"],
+  },
+  "add-controller": { uses: keysOf(voterFlags) },
+  "remove-controller": { uses: keysOf(voterFlags) },
+} as const;
 
 export default command({
   args: [{
@@ -37,17 +46,14 @@ export default command({
   examples: [
     "kq kafka-metadata-quorum.sh --bootstrap-server localhost:9092 describe --status",
   ],
-  run(context, { flags, args: [action] }) {
+  run(context, { flags, args: [word] }) {
+    const action = actionOfWord(context, flags, ACTION_FLAGS, word);
     if (action === "add-controller") return addController(context, flags);
     if (action === "remove-controller") return removeController(context, flags);
-    if (action !== "describe") {
-      throw new UsageError(
-        `expected describe, add-controller or remove-controller, got ${
-          JSON.stringify(action)
-        }`,
-      );
+    const view = oneOf(flags, ["status", "replication"]);
+    if (view === "status") {
+      warnIgnored(context, flags, ["human-readable"], "with --status");
     }
-    const view = actionOf(flags, ["status", "replication"]);
     return withQuorum(context, flags, async (cluster, clusterId) => {
       const response = await cluster.callAny(DESCRIBE_QUORUM, REQUEST, {
         deadlineMs: cluster.deadline(),

@@ -18,15 +18,7 @@ import {
   movesToCancel,
 } from "../../core/tools/reassignment/replica_directories.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
-import {
-  actionOf,
-  callKq,
-  connected,
-  on,
-  passOn,
-  required,
-  text,
-} from "./_script.ts";
+import { callKq, connected, on, passOn, required, text } from "./_script.ts";
 import { ThrottleConfigs } from "../../core/tools/reassignment/throttle_configs.ts";
 import {
   exceptionText,
@@ -35,6 +27,8 @@ import {
 import { printingFailure } from "./_failures.ts";
 import { serverOrZookeeperFlags, withBootstrapServer } from "./_zookeeper.ts";
 import { RejectedPlanError } from "../../core/tools/cli/usage_error.ts";
+import { type ActionFlags, actionOfFlags, keysOf } from "./_actions.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const FLAGS = {
   "generate": on("Propose a reassignment"),
@@ -62,6 +56,31 @@ type Action = (
   admin: Admin,
   flags: Flags,
 ) => Promise<number | void>;
+
+const CONNECTION = keysOf(serverOrZookeeperFlags);
+const PLAN = [...CONNECTION, "reassignment-json-file"] as const;
+
+const ACTION_FLAGS = {
+  generate: {
+    uses: [
+      ...CONNECTION,
+      "topics-to-move-json-file",
+      "broker-list",
+      "disable-rack-aware",
+    ],
+  },
+  execute: {
+    uses: [
+      ...PLAN,
+      "throttle",
+      "replica-alter-log-dirs-throttle",
+      "additional",
+    ],
+  },
+  verify: { uses: [...PLAN, "preserve-throttles"] },
+  cancel: { uses: [...PLAN, "preserve-throttles"] },
+  list: { uses: CONNECTION },
+} satisfies ActionFlags<Flags>;
 
 const ACTIONS = {
   async list({ out }, admin) {
@@ -160,6 +179,19 @@ const ACTIONS = {
       );
     }
     if (flags.throttle !== undefined) {
+      const replicasOf = (all: readonly Reassignment[]) =>
+        all.map(({ replicas }) => replicas.toSorted()).join(" ");
+      if (
+        !flags.additional && replicasOf(plan) === replicasOf(current) &&
+        (await admin.listPartitionReassignments()).length === 0
+      ) {
+        warnIgnored(
+          context,
+          flags,
+          ["throttle"],
+          "on a plan that moves no replica to another broker",
+        );
+      }
       await out.line(
         `The inter-broker throttle limit was set to ${flags.throttle} B/s`,
       );
@@ -264,9 +296,7 @@ export default command({
     "kq kafka-reassign-partitions.sh --bootstrap-server localhost:9092 --execute --reassignment-json-file plan.json",
   ],
   run(context, { flags }) {
-    const action: Action = ACTIONS[
-      actionOf(flags, ["generate", "execute", "verify", "cancel", "list"])
-    ];
+    const action: Action = ACTIONS[actionOfFlags(context, flags, ACTION_FLAGS)];
     const running = withBootstrapServer(context, flags).then((flags) =>
       connected(context, flags, (admin) => action(context, admin, flags))
     );

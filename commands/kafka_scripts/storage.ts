@@ -39,6 +39,11 @@ import {
 } from "../../core/platform/security/sasl/scram_credential.ts";
 import { featureLevels, releaseLevel } from "./_features.ts";
 import { on, required, text, texts } from "./_script.ts";
+import { type ActionFlags, actionOfWord, keysOf } from "./_actions.ts";
+import {
+  rejectFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 
 const FLAGS = {
   "config": { ...text("The node's server.properties"), short: "c" },
@@ -74,19 +79,26 @@ const FLAGS = {
 
 type Flags = FlagValues<typeof FLAGS>;
 
+const NO_USERS = [
+  ["add-scram"],
+  "to add a user, use format or kq user create",
+] as const;
+
+const ACTION_FLAGS = {
+  "random-uuid": { uses: [], rejects: [NO_USERS] },
+  "format": { uses: keysOf(FLAGS) },
+  "info": { uses: ["config"], rejects: [NO_USERS] },
+} satisfies ActionFlags<Flags>;
+
 export default command({
   args: [{ name: "ACTION", doc: "random-uuid, format or info" }],
   flags: FLAGS,
   examples: ["kq kafka-storage.sh random-uuid"],
-  async run(context, { flags, args: [action] }) {
+  async run(context, { flags, args: [word] }) {
+    const action = actionOfWord(context, flags, ACTION_FLAGS, word);
     if (action === "random-uuid") {
       return await context.out.line(
         randomUuid((count) => context.host.randomBytes(count)),
-      );
-    }
-    if (action !== "format" && action !== "info") {
-      throw new UsageError(
-        `expected random-uuid, format or info, got ${JSON.stringify(action)}`,
       );
     }
     const { config } = namedBrokerConfig(context, required(flags, "config"), {
@@ -157,6 +169,14 @@ async function format(
     );
   }
   const given = featureLevels(flags.feature);
+  if (given.has(METADATA_VERSION)) {
+    warnIgnored(
+      context,
+      flags,
+      ["release-version"],
+      `with --feature ${METADATA_VERSION}`,
+    );
+  }
   const level = given.get(METADATA_VERSION) ??
     releaseLevel(flags["release-version"]);
   const features = defaultFeatures(level);
@@ -166,11 +186,20 @@ async function format(
     }
     features.set(name, wanted);
   }
+  const voters = votersOf(context, config, flags);
+  if (voters !== undefined) {
+    rejectFlags(
+      flags,
+      ["no-initial-controllers"],
+      "with --standalone or --initial-controllers",
+      "the node would start a quorum instead of joining one; specify only one of these flags",
+    );
+  }
   const formatted = await formatStorage(context.host, config, {
     clusterId,
     features,
     scramUsers: flags["add-scram"].map((item) => scramUserOf(context, item)),
-    voters: votersOf(config, flags),
+    voters,
   });
   if (formatted.length === 0) {
     await context.out.line("All of the log directories are already formatted.");
@@ -185,7 +214,11 @@ async function format(
   }
 }
 
-function votersOf(config: BrokerConfig, flags: Flags): FormatOptions["voters"] {
+function votersOf(
+  context: CommandContext,
+  config: BrokerConfig,
+  flags: Flags,
+): FormatOptions["voters"] {
   const settings = kraftSettings(config);
   if (flags.standalone && settings !== null && settings.staticVoters === null) {
     const [own] = settings.listeners;
@@ -194,9 +227,21 @@ function votersOf(config: BrokerConfig, flags: Flags): FormatOptions["voters"] {
         "--standalone is for a node with the controller role",
       );
     }
+    const isOwn = (item: string) =>
+      item.trim().startsWith(`${settings.nodeId}@`);
+    if (!flags["initial-controllers"]?.split(",").every(isOwn)) {
+      rejectFlags(
+        flags,
+        ["initial-controllers"],
+        "with --standalone",
+        "this node would be the only voter; omit --standalone",
+      );
+    }
+    warnIgnored(context, flags, ["initial-controllers"], "with --standalone");
     const { host, port } = own.advertised ?? own;
     return [{ id: settings.nodeId, host: host || "localhost", port }];
   }
+  warnIgnored(context, flags, ["standalone"], "without a dynamic quorum");
   return flags["initial-controllers"]?.split(",").map((item) => {
     const end = item.lastIndexOf(":");
     return {

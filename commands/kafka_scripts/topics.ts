@@ -12,15 +12,7 @@ import {
 } from "../../core/client/admin.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import {
-  actionOf,
-  expectAll,
-  on,
-  required,
-  text,
-  texts,
-  whole,
-} from "./_script.ts";
+import { expectAll, on, required, text, texts, whole } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
 import { isSparedByPatterns } from "../../core/tools/topics/name_patterns.ts";
 import {
@@ -31,6 +23,12 @@ import {
 import { noteIfRestricted, printingFailure } from "./_failures.ts";
 import { wantsLegacyOutput } from "./_legacy_output.ts";
 import { alterConfigs } from "./_alter_configs.ts";
+import { type ActionFlags, actionOfFlags, keysOf } from "./_actions.ts";
+import {
+  givenFlags,
+  rejectFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 
 const FLAGS = {
   "list": on("List topics"),
@@ -66,6 +64,66 @@ const FLAGS = {
   ...serverOrZookeeperFlags,
 } as const;
 
+const PARTITION_FILTERS = [
+  "under-replicated-partitions",
+  "under-min-isr-partitions",
+  "at-min-isr-partitions",
+  "unavailable-partitions",
+] as const;
+const FILTERS = [...PARTITION_FILTERS, "topics-with-overrides"] as const;
+const LAYOUT = [
+  "partitions",
+  "replication-factor",
+  "replica-assignment",
+] as const;
+const COMMON = ["topic", ...keysOf(serverOrZookeeperFlags)] as const;
+const SELECTION = [...COMMON, "topic-id", "exclude-internal"] as const;
+
+const FILTER_ADVICE = "only --describe applies this filter";
+const CONFIG_ADVICE =
+  "to delete a setting, use kafka-configs.sh --alter --delete-config";
+const FACTOR_ADVICE =
+  "to change the number of replicas, use kq topic alter --replication-factor";
+
+const ACTION_FLAGS = {
+  list: {
+    uses: SELECTION,
+    rejects: [[FILTERS, FILTER_ADVICE], [["delete-config"], CONFIG_ADVICE]],
+  },
+  describe: {
+    uses: [...SELECTION, ...FILTERS, "if-exists"],
+    rejects: [[["delete-config"], CONFIG_ADVICE]],
+  },
+  create: {
+    uses: [...COMMON, ...LAYOUT, "config", "if-not-exists"],
+    rejects: [[["topic-id"], "omit it, because the cluster chooses the id"], [[
+      "delete-config",
+    ], CONFIG_ADVICE]],
+  },
+  alter: {
+    uses: [...SELECTION, ...LAYOUT, "config", "delete-config", "if-exists"],
+    rejects: [[FILTERS, FILTER_ADVICE]],
+  },
+  delete: {
+    uses: [...SELECTION, "if-exists"],
+    rejects: [
+      [FILTERS, FILTER_ADVICE],
+      [
+        ["config", "delete-config"],
+        `the whole topic would be deleted; ${CONFIG_ADVICE}`,
+      ],
+      [
+        ["partitions"],
+        "the whole topic would be deleted; to delete the records of a partition, use kafka-delete-records.sh",
+      ],
+      [
+        ["replication-factor", "replica-assignment"],
+        `the whole topic would be deleted; ${FACTOR_ADVICE}`,
+      ],
+    ],
+  },
+} satisfies ActionFlags<FlagValues<typeof FLAGS>>;
+
 type Flags = FlagValues<typeof FLAGS> & {
   /** Whether the output is that of Kafka 2.8. */
   readonly isLegacy: boolean;
@@ -77,12 +135,14 @@ type Action = (
 ) => Promise<void>;
 
 const ACTIONS = {
-  async list({ out }, admin, flags) {
-    await out.line((await matching(admin, flags)).join("\n"));
+  async list(context, admin, flags) {
+    await context.out.line((await matching(context, admin, flags)).join("\n"));
   },
 
-  async create({ out }, admin, flags) {
+  async create(context, admin, flags) {
+    const { out } = context;
     const name = required(flags, "topic");
+    checkNewLayout(context, flags);
     if (/[._]/.test(name)) {
       await out.line(
         "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. " +
@@ -111,13 +171,36 @@ const ACTIONS = {
       ...parseKeyValues("--config", flags.config),
       ...flags["delete-config"].map((key) => [key, null] as const),
     ]);
+    if (flags.partitions === undefined) {
+      rejectFlags(
+        flags,
+        ["replica-assignment"],
+        "without --partitions",
+        "to move replicas, use kafka-reassign-partitions.sh",
+      );
+      if (changes.size === 0) {
+        rejectFlags(
+          flags,
+          ["replication-factor"],
+          "with --alter",
+          FACTOR_ADVICE,
+        );
+      }
+    }
     if (changes.size === 0) required(flags, "partitions");
     else if (flags.zookeeper === undefined) {
       throw new UsageError(
         "--alter does not take --config or --delete-config: use kafka-configs.sh",
       );
     }
-    const topics = await admin.describeTopics(await existing(admin, flags));
+    const topics = await admin.describeTopics(
+      await existing(context, admin, flags),
+    );
+    checkKeptLayout(
+      context,
+      flags,
+      topics.flatMap(({ partitions }) => partitions),
+    );
     for (const { name } of changes.size > 0 ? topics : []) {
       await alterConfigs(context, admin, {
         type: ConfigResourceType.topic,
@@ -139,9 +222,10 @@ const ACTIONS = {
     }
   },
 
-  async delete({ out }, admin, flags) {
+  async delete(context, admin, flags) {
+    const { out } = context;
     required(flags, "topic");
-    const names = await existing(admin, flags);
+    const names = await existing(context, admin, flags);
     if (names.length > 0) expectAll(await admin.deleteTopics(names));
     if (!flags.isLegacy) return;
     for (const name of names) {
@@ -157,12 +241,7 @@ export default command({
   flags: FLAGS,
   examples: ["kq kafka-topics.sh --bootstrap-server localhost:9092 --list"],
   run(context, { flags }) {
-    const action = ACTIONS[
-      actionOf(flags, ["list", "describe", "create", "alter", "delete"])
-    ];
-    if (flags["delete-config"].length > 0 && !flags.alter) {
-      throw new UsageError("--delete-config needs --alter");
-    }
+    const action = ACTIONS[actionOfFlags(context, flags, ACTION_FLAGS)];
     const isLegacy = flags.zookeeper !== undefined && !flags.list &&
       !flags.create && wantsLegacyOutput(context);
     const running = connectedByEither(context, flags, async (admin) => {
@@ -190,8 +269,66 @@ function assignmentsOf(flags: Flags): number[][] | undefined {
   return given?.split(",").map((replicas) => replicas.split(":").map(Number));
 }
 
+/** An assignment sets both counts, so the flags for them must agree with it. */
+function checkNewLayout(context: CommandContext, flags: Flags): void {
+  const assignments = assignmentsOf(flags);
+  if (assignments === undefined) return;
+  const counts = {
+    "partitions": assignments.length,
+    "replication-factor": assignments[0].length,
+  };
+  const condition = "with --replica-assignment";
+  for (const name of givenFlags(flags, keysOf(counts))) {
+    // -1 stands for the default.
+    if (flags[name] === counts[name] || flags[name] === -1) continue;
+    rejectFlags(
+      flags,
+      [name],
+      condition,
+      `the assignment gives ${counts[name]}, not ${
+        flags[name]
+      }; omit one of the two flags`,
+    );
+  }
+  warnIgnored(context, flags, keysOf(counts), condition);
+}
+
+/** `--alter` does not change the replicas of existing partitions. */
+function checkKeptLayout(
+  context: CommandContext,
+  flags: Flags,
+  partitions: readonly DescribedPartition[],
+): void {
+  if (
+    partitions.some(({ replicas }) =>
+      replicas.length !== flags["replication-factor"]
+    )
+  ) {
+    rejectFlags(flags, ["replication-factor"], "with --alter", FACTOR_ADVICE);
+  }
+  warnIgnored(context, flags, ["replication-factor"], "with --alter");
+  // Kafka requires an entry for each existing partition, so scripts pass placeholders.
+  const assignments = assignmentsOf(flags);
+  if (
+    partitions.some(({ partition, replicas }) =>
+      replicas.join() !== assignments?.[partition]?.join()
+    )
+  ) {
+    warnIgnored(
+      context,
+      flags,
+      ["replica-assignment"],
+      "on existing partitions; kafka-reassign-partitions.sh moves their replicas",
+    );
+  }
+}
+
 /** Sorted. In the pattern a comma separates alternatives. */
-async function matching(admin: Admin, flags: Flags): Promise<string[]> {
+async function matching(
+  context: CommandContext,
+  admin: Admin,
+  flags: Flags,
+): Promise<string[]> {
   const id = flags["topic-id"];
   const text = flags.topic?.replaceAll(",", "|").replaceAll(/[ "']/g, "") ??
     ".*";
@@ -203,14 +340,30 @@ async function matching(admin: Admin, flags: Flags): Promise<string[]> {
   const isSpared = (name: string) =>
     (flags.delete || flags.alter) && isSparedByPatterns(name, [text]) &&
     !flags.topic?.split(/[,|]/).includes(name);
-  return topics.filter(({ name, topicId }) =>
+  const names = topics.filter(({ name, topicId }) =>
     id === undefined ? pattern.test(name) && !isSpared(name) : topicId === id
   )
     .map(({ name }) => name).sort();
+  if (id !== undefined && !names.every((name) => pattern.test(name))) {
+    if (flags.delete || flags.alter) {
+      rejectFlags(
+        flags,
+        ["topic-id"],
+        `with --topic ${flags.topic}`,
+        `it is the id of ${names[0]}; name the topic only with --topic`,
+      );
+    }
+    warnIgnored(context, flags, ["topic"], "with --topic-id");
+  }
+  return names;
 }
 
-async function existing(admin: Admin, flags: Flags): Promise<string[]> {
-  const names = await matching(admin, flags);
+async function existing(
+  context: CommandContext,
+  admin: Admin,
+  flags: Flags,
+): Promise<string[]> {
+  const names = await matching(context, admin, flags);
   const asked = flags["topic-id"] ?? flags.topic;
   if (names.length > 0 || asked === undefined || flags["if-exists"]) {
     return names;
@@ -224,11 +377,20 @@ async function existing(admin: Admin, flags: Flags): Promise<string[]> {
 }
 
 async function describe(
-  { out }: CommandContext,
+  context: CommandContext,
   admin: Admin,
   flags: Flags,
 ): Promise<void> {
-  const names = await existing(admin, flags);
+  const { out } = context;
+  if (flags["topics-with-overrides"]) {
+    rejectFlags(
+      flags,
+      PARTITION_FILTERS,
+      "with --topics-with-overrides",
+      "no partition would be shown; run --describe once for each filter",
+    );
+  }
+  const names = await existing(context, admin, flags);
   if (names.length === 0) return;
   const [topics, configs, reassignments] = await Promise.all([
     admin.describeTopics(names),
