@@ -16,7 +16,7 @@ export interface ScriptCase {
   readonly codeOnly?: boolean;
 }
 
-export const TOOLS: Readonly<Record<string, string>> = {
+const TOOLS: Readonly<Record<string, string>> = {
   "acls": "AclCommand",
   "broker-api-versions": "BrokerApiVersionsCommand",
   "cluster": "ClusterTool",
@@ -36,6 +36,10 @@ export const TOOLS: Readonly<Record<string, string>> = {
   "storage": "kafka.tools.StorageTool",
   "topics": "TopicCommand",
 };
+
+export function classOf(script: string): string {
+  return TOOLS[script].replace(/^(?!kafka\.)/, "org.apache.kafka.tools.");
+}
 
 const each = (
   script: string,

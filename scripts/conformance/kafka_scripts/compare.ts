@@ -17,7 +17,7 @@ import {
 import { KAFKA_4 } from "../../harness/java/apache_kafka.ts";
 import { JavaTools, type ToolResult } from "../../harness/java/java_tools.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
-import { CASES, type ScriptCase, TOOLS } from "./cases.ts";
+import { CASES, classOf, type ScriptCase } from "./cases.ts";
 import {
   type Client,
   differences,
@@ -142,9 +142,6 @@ async function waitForPropagation(
     { timeoutMs: 60_000, intervalMs: 10 },
   );
 }
-
-const classOf = (script: string) =>
-  TOOLS[script].replace(/^(?!kafka\.)/, "org.apache.kafka.tools.");
 
 async function compare(tools: JavaTools, directory: string): Promise<number> {
   await using cluster = new KraftCluster({

@@ -180,6 +180,30 @@ public class JavaTools {
         }
     }
 
+    /** After this has run, System.exit ends only the tool. argparse4j calls it for an invalid flag. */
+    public static class TrapSystemExit {
+        @SuppressWarnings("removal")
+        public static void main(String[] args) {
+            // The clients register MBeans, which the default policy denies.
+            java.security.Policy.setPolicy(new java.security.Policy() {
+                @Override
+                public boolean implies(java.security.ProtectionDomain domain, java.security.Permission permission) {
+                    return true;
+                }
+            });
+            System.setSecurityManager(new SecurityManager() {
+                @Override
+                public void checkPermission(java.security.Permission permission) {
+                }
+
+                @Override
+                public void checkExit(int code) {
+                    if (current.get() != null) exit(code, null);
+                }
+            });
+        }
+    }
+
     public static void main(String[] ignored) throws Exception {
         ObjectMapper json = new ObjectMapper();
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
