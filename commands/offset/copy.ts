@@ -18,8 +18,8 @@ import { planGiven } from "../../core/tools/offsets/offset_file.ts";
 
 export default command({
   details: `
-    Copies committed offsets from one group to another. Shows the old and new offsets, and changes
-    nothing without --execute.`,
+    Copies committed offsets, with their metadata, from one group to another. Shows the old and new
+    offsets, and changes nothing without --execute.`,
   args: [],
   flags: {
     from: { kind: "text", value: "GROUP", doc: "The group to copy from" },
@@ -56,6 +56,7 @@ export default command({
       const wanted = offsets.filter(isAsked).map((offset) => ({
         ...offset,
         group: to,
+        newMetadata: offset.metadata,
       }));
       const changes = await planGiven(admin, wanted);
       return await changeOffsets(context, admin, changes, flags);

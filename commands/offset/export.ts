@@ -13,7 +13,10 @@ import {
   selectionFlags,
   unmatchedItems,
 } from "./_committed.ts";
-import { offsetCsv } from "../../core/tools/offsets/offset_csv.ts";
+import {
+  offsetCsv,
+  omittedMetadataWarning,
+} from "../../core/tools/offsets/offset_csv.ts";
 
 export default command({
   details: `
@@ -26,13 +29,18 @@ export default command({
       kind: "switch",
       doc: "Include the group column even for a single group",
     },
+    "with-metadata": {
+      kind: "switch",
+      doc:
+        "Add a header line and the metadata of each offset; only kq reads this format",
+    },
     ...listingFlags,
     ...connectionFlags,
   },
   permissions: { needs: "Describe Group, Describe Topic" },
   examples: [
     "kq offset export billing > offsets.csv",
-    "kq offset export --all-groups > offsets.csv",
+    "kq offset export --all-groups --with-metadata > offsets.csv",
   ],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
@@ -46,7 +54,12 @@ export default command({
       await offsetCsv(context.out, chosen, {
         namesGroup: flags["with-group"] || names.length > 1 ||
           flags.regex || flags["all-groups"],
+        withMetadata: flags["with-metadata"],
       });
+      const omitted = chosen.filter(({ metadata }) => metadata);
+      if (omitted.length > 0 && !flags["with-metadata"]) {
+        context.note(omittedMetadataWarning(omitted));
+      }
       return reportItems(
         context,
         unmatched.length > 0 ? unmatchedItems(unmatched) : items,

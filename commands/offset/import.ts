@@ -23,7 +23,7 @@ export default command({
   details: `
     Imports offsets written by kq offset export or Kafka's --export. Shows the old and new offsets,
     and changes nothing without --execute. Under a header line, a column metadata-base64 sets the
-    metadata of each offset.`,
+    metadata of each offset. Without that column, only an unchanged offset keeps its metadata.`,
   args: [
     { name: "FILE", doc: "A CSV file; - is standard input" },
     {

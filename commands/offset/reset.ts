@@ -36,6 +36,7 @@ import {
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 import { byTopic } from "../../core/platform/base/by_topic.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 export default command({
   details: `
@@ -84,8 +85,9 @@ export default command({
     }
     const nowMs = context.host.clock.wallMs();
     if (flags["from-file"] !== undefined) {
-      if (flags.regex) {
-        context.note("warning: --regex has no effect with --from-file");
+      warnIgnored(context, flags, ["regex"], "with --from-file");
+      if (args.length + flags.group.length > 0) {
+        warnIgnored(context, flags, ["all-groups"], "with a named group");
       }
       const offsets = await readOffsetFile(context, flags["from-file"], [
         ...args,

@@ -35,6 +35,8 @@ import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { findStreamsGroup } from "./_streams_group.ts";
+import { rejectFlags } from "../../core/tools/cli/args/ignored_flags.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
 
 export default command({
   details: `
@@ -130,6 +132,25 @@ export default command({
         application,
         listed(flags["input-topics"]),
       );
+      if (offsets !== null) {
+        const filed = offsets.filter(({ topic }) => !between.includes(topic));
+        const named = new Set(inputs.map(partitionKey));
+        const covered = new Set([
+          ...between,
+          ...filed.map(({ topic }) => topic),
+        ]);
+        if (
+          !filed.every((each) => named.has(partitionKey(each))) ||
+          !inputs.every(({ topic }) => covered.has(topic))
+        ) {
+          rejectFlags(
+            flags,
+            ["input-topics"],
+            "with a --from-file that has other topics or partitions",
+            "the file decides what is reset; edit it, or omit --input-topics",
+          );
+        }
+      }
       const moved = await (offsets === null
         ? plan(inputs, target)
         : planGiven(admin, offsets));
@@ -144,7 +165,8 @@ export default command({
           !between.includes(topic)
         ),
         ...skipped,
-      ];
+        // The metadata describes the state, which is deleted.
+      ].map((change) => ({ ...change, newMetadata: "" }));
       // With offsets to change, `changeOffsets` rejects a running streams group, with its own exit code.
       if (!flags.live && streamsGroup !== null && changes.length === 0) {
         rejectRunning(application, streamsGroup.members);

@@ -17,7 +17,7 @@ import { errorField, reportItems } from "../cli/item_errors.ts";
 import { SHARE } from "../groups/group_positions.ts";
 import { isActive, memberLabel } from "../groups/groups.ts";
 import { liveOffsets } from "./live_offsets.ts";
-import { offsetCsv } from "./offset_csv.ts";
+import { offsetCsv, omittedMetadataWarning } from "./offset_csv.ts";
 import type { OffsetChange } from "./offset_plan.ts";
 import { deniedGroups, deniedTopics } from "../access/permissions.ts";
 import { type ChangeFlags, runChange, undoFlags } from "../change/change.ts";
@@ -340,12 +340,14 @@ async function execute(
 }
 
 async function print(
-  { out }: CommandContext,
+  { out, note }: CommandContext,
   changes: readonly OffsetChange[],
   flags: OffsetFlags,
 ): Promise<void> {
   if (flags.export) {
     const done = changes.filter(({ error }) => error === null);
+    const omitted = done.filter(({ newMetadata }) => newMetadata);
+    if (omitted.length > 0) note(omittedMetadataWarning(omitted));
     return await offsetCsv(
       out,
       done.map((change) => ({ ...change, offset: change.new! })),

@@ -15,6 +15,7 @@ import { UsageError } from "../cli/usage_error.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { CONTROLS } from "../cli/formats/terminal_escapes.ts";
+import { nameList } from "../cli/item_errors.ts";
 
 export interface GroupOffset extends TopicPartition {
   readonly group: string;
@@ -23,8 +24,10 @@ export interface GroupOffset extends TopicPartition {
 
 /** A line of a file. */
 export interface ImportedOffset extends GroupOffset {
-  /** The metadata to commit with the offset. */
+  /** The metadata to commit. Without it, only an unchanged offset keeps its metadata. */
   readonly newMetadata?: string;
+  /** The line has the column `metadata` of `kq offset list`, which is escaped for display, and so not imported. */
+  readonly hasListedMetadata?: true;
 }
 
 /** Metadata may contain line breaks, so its column is encoded. */
@@ -34,11 +37,14 @@ const METADATA = "metadata-base64";
 export function exactOffsetCsv(
   offsets:
     readonly (Omit<GroupOffset, "group"> & { readonly metadata: string })[],
+  withEmptyMetadata: boolean = false,
 ): string {
   const lines = offsets.map(({ topic, partition, offset }) =>
     `${topic},${partition},${offset}`
   );
-  if (offsets.every(({ metadata }) => !metadata)) return lines.join("\n");
+  if (!withEmptyMetadata && offsets.every(({ metadata }) => !metadata)) {
+    return lines.join("\n");
+  }
   return [
     `topic,partition,offset,${METADATA}`,
     ...lines.map((line, index) =>
@@ -50,8 +56,9 @@ export function exactOffsetCsv(
 /** Prints offsets; the group is included if there are several, or on request. */
 export async function offsetCsv(
   out: Output,
-  offsets: readonly GroupOffset[],
-  options: { readonly namesGroup?: boolean } = {},
+  offsets: readonly (GroupOffset & { readonly metadata?: string })[],
+  options: { readonly namesGroup?: boolean; readonly withMetadata?: boolean } =
+    {},
 ): Promise<void> {
   out.controls = CONTROLS;
   const groups = new Set(offsets.map(({ group }) => group));
@@ -61,14 +68,29 @@ export async function offsetCsv(
     { field: "topic" },
     { field: "partition" },
     { field: "offset" },
+    ...(options.withMetadata ? [{ field: METADATA }] : []),
   ];
   // A file that starts with a zero byte would be taken for UTF-16.
-  if (namesGroup && offsets[0]?.group.includes("\0")) {
-    await out.line(FIELDS[4].join(","));
+  if (options.withMetadata || namesGroup && offsets[0]?.group.includes("\0")) {
+    await out.line(columns.map(({ field }) => field).join(","));
   }
-  for (const { group, topic, partition, offset } of offsets) {
-    await out.line(csvLine({ group, topic, partition, offset }, columns));
+  for (const { group, topic, partition, offset, metadata } of offsets) {
+    const encoded = metadata ? encodeUtf8(metadata).toBase64() : null;
+    await out.line(
+      csvLine(
+        { group, topic, partition, offset, [METADATA]: encoded },
+        columns,
+      ),
+    );
   }
+}
+
+/** For these groups' offsets in a CSV file without the metadata column. */
+export function omittedMetadataWarning(
+  offsets: readonly { readonly group: string }[],
+): string {
+  const groups = nameList([...new Set(offsets.map(({ group }) => group))]);
+  return `warning: ${groups}: this CSV format does not restore the offsets' metadata, without which a stream application can repeat results; use kq offset export --with-metadata`;
 }
 
 /** The leading columns of a line, by its number of fields. */
@@ -137,7 +159,9 @@ export function parseOffsetCsv(
       group,
       ...place,
       offset: toInt64(BigInt(offset)),
-      ...metadata !== "" &&
+      ...cell("metadata") && !names.includes(METADATA) &&
+        { hasListedMetadata: true as const },
+      ...names.includes(METADATA) &&
         { newMetadata: decodeUtf8Lossy(Uint8Array.fromBase64(metadata)) },
     });
   });

@@ -5,7 +5,11 @@ import { readText, sourceName } from "../cli/read_text.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import type { Admin } from "../../client/admin.ts";
 import { partitionKey } from "../../client/metadata.ts";
-import { type ImportedOffset, parseOffsetCsv } from "./offset_csv.ts";
+import {
+  type ImportedOffset,
+  omittedMetadataWarning,
+  parseOffsetCsv,
+} from "./offset_csv.ts";
 import { type OffsetChange, planOffsets } from "./offset_plan.ts";
 
 /**
@@ -24,9 +28,12 @@ export async function readOffsetFile(
   const present = new Set(offsets.map(({ group }) => group));
   const missing = groups.filter((group) => !present.has(group));
   if (present.size > 0 && missing.length === 0) {
-    return offsets.filter(({ group }) =>
+    const chosen = offsets.filter(({ group }) =>
       groups.length === 0 || groups.includes(group)
     );
+    const omitted = chosen.filter(({ hasListedMetadata }) => hasListedMetadata);
+    if (omitted.length > 0) context.note(omittedMetadataWarning(omitted));
+    return chosen;
   }
   throw new UsageError(
     present.size === 0

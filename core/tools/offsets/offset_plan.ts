@@ -34,7 +34,9 @@ export type OffsetTarget =
 /** The selected partitions of a group; `null` for all in which it has offsets. */
 export interface OffsetScope {
   readonly group: string;
-  readonly partitions: readonly TopicPartition[] | null;
+  readonly partitions:
+    | readonly (TopicPartition & Pick<OffsetChange, "newMetadata">)[]
+    | null;
 }
 
 /** One offset of one group. */
@@ -64,9 +66,14 @@ export async function planOffsets(
       const place = { topic, partition };
       const found = old.get(partitionKey(place));
       const isCommitted = found !== undefined && found.offset >= 0;
-      const { newMetadata } = target.kind === "given"
-        ? target.offsets.get(group)!.get(partitionKey(place))!
-        : {};
+      const given = target.kind === "given"
+        ? target.offsets.get(group)!.get(partitionKey(place))
+        : undefined;
+      // Metadata describes the position at which it was committed.
+      const stays = isCommitted &&
+        (target.kind === "current" || given?.offset === exactOffset(found));
+      const newMetadata = given?.newMetadata ??
+        (stays && found.metadata ? found.metadata : undefined);
       return {
         group,
         ...place,

@@ -90,7 +90,7 @@ interface GroupState {
 
 function groupUndo(
   state: GroupState,
-  changed: readonly TopicPartition[],
+  changed: NonNullable<OffsetScope["partitions"]>,
 ): Undo {
   const { group, description, committed, isLive } = state;
   const isShare = description?.type === SHARE;
@@ -124,6 +124,8 @@ function groupUndo(
       },
       input: exactOffsetCsv(
         restored.map((each) => ({ ...each, offset: exactOffset(each) })),
+        // Without the column, an import keeps the metadata of an unchanged offset.
+        changed.some(({ newMetadata }) => newMetadata),
       ),
     }),
   ];

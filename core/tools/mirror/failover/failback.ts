@@ -5,7 +5,12 @@
 import { FailbackByAppend } from "./failback_by_append.ts";
 import { canKeepOffsets } from "../sink/mirror_calls.ts";
 import { FailbackByTruncation } from "./failback_by_truncation.ts";
-import { activeGroups, commitOffsets, groupKey } from "../offsets/groups.ts";
+import {
+  activeGroups,
+  commitOffsets,
+  differsOnlyInMetadata,
+  groupKey,
+} from "../offsets/groups.ts";
 import { type Link, mapAtOnce } from "../link.ts";
 import type { Mirrored } from "../flow_status.ts";
 import {
@@ -125,7 +130,7 @@ export class Failback {
     const present = new Map(
       (await this.offsets("source")).map((
         each,
-      ) => [groupKey(each), each.offset]),
+      ) => [groupKey(each), each]),
     );
     const positions = await withSharePositions(
       this.#link.target,
@@ -140,9 +145,12 @@ export class Failback {
       };
     }).map((each) => ({
       ...each,
-      keptOffset: present.get(groupKey(each)) ?? -1,
+      keptOffset: present.get(groupKey(each))?.offset ?? -1,
     }));
-    const further = translated.filter((each) => each.offset > each.keptOffset);
+    const further = translated.filter((each) =>
+      each.offset > each.keptOffset ||
+      differsOnlyInMetadata(each, present.get(groupKey(each)))
+    );
     const [active] = await commitOffsets(this.#link.source, further);
     if (active !== undefined) throw this.#inUse(active, "source");
     await beforeOpening();

@@ -7,7 +7,12 @@
 
 import { recordsOfTopic } from "../../../client/batches/fetch_batches.ts";
 import { intervalMs } from "../flow_config.ts";
-import { activeGroups, commitOffsets, groupKey } from "../offsets/groups.ts";
+import {
+  activeGroups,
+  commitOffsets,
+  differsOnlyInMetadata,
+  groupKey,
+} from "../offsets/groups.ts";
 import { openTransactions } from "../offsets/lag.ts";
 import { type Link, mapAtOnce } from "../link.ts";
 import { decodeCheckpoint } from "../offsets/mm2_records.ts";
@@ -234,10 +239,13 @@ export class Promotion {
       each,
     ) => [groupKey(each), each]));
     const active = await activeGroups(target, asked);
+    // The metadata of a checkpoint may be older than the target's.
+    const current = new Set(asked);
     for (const [key, place] of reported) {
       if (!isMeant(place)) continue;
       const offset = places.get(key)?.offset ?? -1;
       const moves = place.offset > offset ||
+        (current.has(place) && differsOnlyInMetadata(place, places.get(key))) ||
         (place.offset < offset && place.rewinds?.(offset) === true);
       if (moves) moved.set(key, place);
       places.set(key, {

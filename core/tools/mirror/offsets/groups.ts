@@ -32,6 +32,15 @@ export function groupKey(
   return `${partitionKey(each)} ${each.group}`;
 }
 
+/** Kafka Streams commits the same offset again when only its metadata has changed. */
+export function differsOnlyInMetadata(
+  wanted: GroupOffset,
+  present: GroupOffset | undefined,
+): boolean {
+  return !wanted.isShare && wanted.offset === present?.offset &&
+    wanted.metadata !== present.metadata;
+}
+
 export async function hasShareGroups(admin: Admin): Promise<boolean> {
   return (await admin.apiVersions()).some(({ apis }) =>
     apis.some(({ key }) => key === apiKeys.AlterShareGroupOffsets)
