@@ -30,6 +30,7 @@ import { splitBatches } from "../../client/batches/batch_views.ts";
 import { decodeBatch } from "../../platform/record/record_batch.ts";
 import { HOUR_MS, MIB } from "../../platform/base/units.ts";
 import { ReadAhead } from "./format/read_ahead.ts";
+import { SCHEMAS_TOPIC } from "../../processing/schemas/registry/registry.ts";
 
 const PARTITIONS_AT_ONCE = 4;
 /** A backup that is this much older than the requested time gets a warning. */
@@ -211,7 +212,9 @@ class TimeCut {
     const offsets =
       before?.offsets.filter(({ topic }) => !recreated.has(topic)) ??
         after.offsets;
-    return { ...before ?? after, topics, offsets };
+    const schemas = later.get(SCHEMAS_TOPIC) ?? earlier.get(SCHEMAS_TOPIC);
+    const uncutSchemas = schemas && wholeTopic(this.source, schemas);
+    return { ...before ?? after, topics, offsets, uncutSchemas };
   }
 
   /** Before the first backup, nothing shows that a topic was empty. */

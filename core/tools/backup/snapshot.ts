@@ -91,6 +91,8 @@ export interface Snapshot extends AccessSettings {
   readonly backupIds: readonly string[];
   readonly formerTopics?: readonly { name: string; backupId: string }[];
   readonly topics: readonly SnapshotTopic[];
+  /** For a point in time, where `topics` has only the wanted ones: all of `_schemas`. */
+  readonly uncutSchemas?: SnapshotTopic;
   readonly offsets: readonly GroupOffset[];
   readonly groupSettings?: readonly GroupSettings[];
 }

@@ -107,7 +107,7 @@ export const KINDS: { readonly [K in Kind]: KindRow<K> } = {
   schemas: {
     label: "schemas",
     needs: `Read on ${SCHEMAS_TOPIC}`,
-    read: readSchemas,
+    read: async (admin) => (await readRegistry(admin)).versions(null),
   },
 };
 
@@ -120,12 +120,13 @@ export function readKind<K extends Kind>(
   return ifSupported(KINDS[kind].read(admin, selection));
 }
 
-async function readSchemas(admin: Admin): Promise<SchemaVersion[]> {
+/** The registry in a cluster's `_schemas`; empty if the user sees no such topic. */
+export async function readRegistry(admin: Admin): Promise<RegistryState> {
   const state = new RegistryState();
   // Naming the topic could create it on an old broker.
   await refresh(admin, null);
   for await (const { key, value } of recordsOfTopic(admin, SCHEMAS_TOPIC)) {
     state.apply(key, value);
   }
-  return state.versions(null);
+  return state;
 }

@@ -36,10 +36,14 @@ import {
   memberClientId,
   readMembers,
 } from "./membership.ts";
+import { SCHEMAS_TOPIC } from "../../processing/schemas/registry/registry.ts";
+import { schemaProblems } from "./schema_check.ts";
 
 const LOOK_MS = 2000;
 const RETRY_MS = 500;
 const LEAVE_MS = 2000;
+/** How often the schemas of a topic are compared again. */
+const SCHEMA_CHECK_MS = 600_000;
 /** How long users have to recreate a promoted topic that they deleted, before it is mirrored again. */
 const RECREATE_MS = 30_000;
 
@@ -56,6 +60,8 @@ export class RunningFlow {
   #wanted: Map<number, string[]> | null = null;
   /** When the target last had each topic, for `RECREATE_MS`. */
   readonly #targetTopicsMs = new Map<string, number>();
+  /** When the schemas of each topic were compared, for `SCHEMA_CHECK_MS`. */
+  readonly #schemaChecksMs = new Map<string, number>();
   #members: readonly Member[] = [];
   #heardMs = 0;
   #isStopped = false;
@@ -271,6 +277,10 @@ export class RunningFlow {
       intervalMs(config, "sync.topic.acls"),
       () => this.#whileFollowing(() => this.#copyAccess()),
     );
+    const { names } = link.flow;
+    if (!names.keepsNames || !names.choosesTopic(SCHEMAS_TOPIC)) {
+      this.#duty("comparison of schemas", LOOK_MS, () => this.#checkSchemas());
+    }
     this.#duty("offset syncs", RETRY_MS, () => this.#syncs.emit());
     this.#beat("target", config);
     // Mirrored as `SOURCE.heartbeats`, these let clients on the target discover the
@@ -278,6 +288,22 @@ export class RunningFlow {
     if (!back.config.enabled) {
       this.#beat("source", back.config);
     }
+  }
+
+  async #checkSchemas(): Promise<void> {
+    const { host, flow: { names } } = this.#link;
+    const nowMs = host.clock.monotonicMs(), checks = this.#schemaChecksMs;
+    for (const [topic, checkedMs] of checks) {
+      if (nowMs - checkedMs > SCHEMA_CHECK_MS) checks.delete(topic);
+    }
+    const due = [...this.#topics.keys()].filter((topic) =>
+      !checks.has(topic) && !names.isOwnTopic(topic)
+    );
+    if (due.length === 0) return;
+    for (const topic of due) checks.set(topic, nowMs);
+    for (
+      const [topic, problem] of await schemaProblems(forwardOf(this.#link), due)
+    ) if (!this.#isStopped) this.#voice.sayOnce(`${topic}: ${problem}`);
   }
 
   /** Once its topics are promoted, the target's state is its own. */

@@ -53,6 +53,7 @@ import { pauseAutoCreation } from "../../inventory/prepare_restore.ts";
 import { hasName, isDenied } from "../../inventory/read_errors.ts";
 import { checkDiskSpace } from "./disk_space.ts";
 import { checkNodeAccess } from "./node_access.ts";
+import { warnOfSchemas } from "./schema_check.ts";
 
 const PARTITIONS_AT_ONCE = 3;
 const REQUESTS_AT_ONCE = 8;
@@ -148,6 +149,7 @@ export class Restore {
         isCopiedToTier(creations.get(name)?.settings ?? {})
       ),
     );
+    await warnOfSchemas(job, admin, snapshot, options.names);
     return new Restore(
       job,
       admin,

@@ -35,7 +35,7 @@ const COMPARERS: PerKind<Comparer> = {
   acls: { compare: compareAcls, isCopied: copiesAccess },
   users: { compare: compareUsers, isCopied: copiesAllAccess },
   quotas: { compare: compareQuotas, isCopied: copiesAllAccess },
-  schemas: { compare: compareSchemas },
+  schemas: { compare: compareSchemas, isPerTopic: true },
 };
 
 /** A kind that cannot be read becomes an item that is `not compared`. */

@@ -13,11 +13,19 @@ import {
 } from "../../../processing/schemas/registry/registry.ts";
 import { readKind } from "../../inventory/inventory.ts";
 import { movingTopics } from "./topics.ts";
+import { schemaProblems } from "../schema_check.ts";
 
 export async function compareSchemas(comparison: Comparison): Promise<Item[]> {
   const { flow: { names }, from, to, toAlias, isBack } = comparison;
-  // The topic's own item says that it is excluded.
-  if (!names.choosesTopic(SCHEMAS_TOPIC)) return [];
+  if (!names.choosesTopic(SCHEMAS_TOPIC)) {
+    const problems = await schemaProblems(comparison, [
+      ...movingTopics(comparison).keys(),
+    ]);
+    return [...problems].flatMap(([topic, problem]) =>
+      itemsOf("schema", topic, [finding("not transferable", problem)])
+    );
+  }
+  if (comparison.isNarrowed) return [];
   const own = await readKind(from, "schemas") ?? [];
   if (own.length === 0) return [];
   const present = Map.groupBy(
