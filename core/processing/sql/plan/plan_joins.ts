@@ -46,8 +46,9 @@ export function planJoins(
       other.alias === alias || other.name === name
     );
     if (twice !== undefined) {
+      const { what } = context.source(name, at);
       throw new SqlError(
-        `${name} is joined with itself; CREATE STREAM … AS SELECT * FROM ${name} ` +
+        `${name} is joined with itself; CREATE ${what} … AS SELECT * FROM ${name} ` +
           "makes another to join with",
         at,
       );
@@ -81,11 +82,11 @@ function joined(
   const source = context.source(join.source.name, join.source.at);
   const own = relationOf(source, join.source.alias);
   const both = joinedRelation(rows.relation, own);
-  for (const { name, value } of [firstSource, source]) {
+  for (const { name, value, what } of [firstSource, source]) {
     if (value.format.name !== "KAFKA") continue;
     throw new SqlError(
       `${name} has values in KAFKA, which cannot be joined; ` +
-        `first CREATE STREAM … WITH (VALUE_FORMAT='JSON') AS SELECT * FROM ${name}`,
+        `first CREATE ${what} … WITH (VALUE_FORMAT='JSON') AS SELECT * FROM ${name}`,
       join.at,
     );
   }

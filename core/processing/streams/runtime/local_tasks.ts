@@ -51,7 +51,7 @@ export class LocalTasks {
     this.#beginnings = new TaskBeginnings({
       ...parts,
       isHere: (task) => this.#tasks.get(task.name) === task,
-      renew: (task, lossCause) => this.#renew(task, lossCause),
+      renew: (task, warning) => this.#renew(task, warning),
     });
   }
 
@@ -213,22 +213,18 @@ export class LocalTasks {
     if (task.isKept) this.#dormant.add(task.name);
   }
 
-  #renew(task: LocalTask, lossCause: string | null): LocalTask {
+  #renew(task: LocalTask, warning: string | null): LocalTask {
     const { name, inputs } = task;
     this.#close(task);
     const { instance, onWarning } = this.#parts;
-    if (lossCause === null) instance.remove(name);
+    if (warning === null) instance.remove(name);
     else {
       const kept = task.isKept
         ? `. Its old state is kept as ${
           instance.setAside(name)
         } until you delete it`
         : "";
-      onWarning(
-        `${lossCause}, so task ${name} continues with only what its changelogs have. ` +
-          "Unless the application was reset, results may lack earlier input: " +
-          `reset it to process the input again${kept}`,
-      );
+      onWarning(warning + kept);
     }
     const fresh = this.#open(name);
     if (inputs !== null) this.#feed(fresh, inputs);

@@ -296,6 +296,40 @@ for (
     }));
 }
 
+Deno.test("a changelog that was replaced by a copy rebuilds the state, and no reset is advised", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const builder = streamsBuilder(TEXT);
+    builder.table("lines", { store: "all" });
+    const topology = builder.build();
+    const record = { partition: 0, key: "a", value: "b" };
+    await scene.send({ topic: "lines", ...record });
+    const first = await instance.run(topology);
+    await until(
+      world.zk.host,
+      () => metricOf(first, "thread", "process-total") === 1,
+    );
+    await first.close();
+    const admin = adminOf(world), topic = "app-all-changelog";
+    await admin.deleteTopics([topic]);
+    await sleep(world.zk.host.clock, 1000);
+    await admin.createTopics([{
+      name: topic,
+      partitionCount: 3,
+      configs: { "cleanup.policy": "compact" },
+    }]);
+    admin.close();
+    await scene.send({ topic, ...record });
+    const second = await instance.run(topology);
+    strictEqual(
+      second.store<KeyValueStore<string, string>>("all").get("a"),
+      "b",
+    );
+    await second.close();
+    match(instance.warnings.join(), /expected after a failover/);
+    ok(!instance.warnings.join().includes("reset it"));
+  }));
+
 Deno.test("input that was deleted before it was processed is reported", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);

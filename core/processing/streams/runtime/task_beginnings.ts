@@ -26,10 +26,9 @@ export interface TaskBeginningsParts {
   /**
    * Gives a task a new, empty state.
    *
-   * @param lossCause Why the old state cannot be rebuilt, and must be set aside; `null` if
-   * it can.
+   * @param warning Why the old state is set aside; `null` if it can be deleted.
    */
-  readonly renew: (task: LocalTask, lossCause: string | null) => LocalTask;
+  readonly renew: (task: LocalTask, warning: string | null) => LocalTask;
 }
 
 function offsetsOf(
@@ -186,21 +185,43 @@ export class TaskBeginnings {
         nextOffset > (ends.get(partitionKey(changelog)) ?? 0);
     });
     // A table that is restored from its own input loses nothing that the input has.
-    const lost = stale.find(({ store }) =>
+    const lost = stale.filter(({ store }) =>
       !store.changelog!.isSource || given.isOnlyHere
     );
-    const lossCause = lost === undefined
-      ? null
-      : `Changelog ${partitionKey(lost)} ` +
-        (lost.topicId === idOf(lost.topic)
-          ? "is behind its store"
-          : "was recreated");
     const task = stale.length === 0
       ? given
-      : this.#parts.renew(given, lossCause);
+      : this.#parts.renew(given, renewalWarning(given, lost, ends, idOf));
     for (const changelog of task.changelogs) {
       changelog.topicId = idOf(changelog.topic);
     }
     return task;
   }
+}
+
+/** @param lost The changelogs that do not continue the task's state. */
+function renewalWarning(
+  task: LocalTask,
+  lost: LocalTask["changelogs"],
+  ends: ReadonlyMap<string, number>,
+  idOf: (topic: string) => string,
+): string | null {
+  if (lost.length === 0) return null;
+  // A mirror or a restore creates a new topic that already has records.
+  const harmed = lost.find((each) =>
+    task.isOnlyHere || each.topicId === idOf(each.topic) ||
+    each.nextOffset! > 0 && !ends.get(partitionKey(each))
+  );
+  if (harmed === undefined) {
+    return `Changelog ${
+      partitionKey(lost[0])
+    } has a new topic id, so task ${task.name} rebuilds its state from it. ` +
+      "That is expected after a failover, a restore or a reset; otherwise the topic was deleted, and results may lack earlier input";
+  }
+  const cause = harmed.topicId === idOf(harmed.topic)
+    ? "is behind its store"
+    : "was recreated";
+  return `Changelog ${
+    partitionKey(harmed)
+  } ${cause}, so task ${task.name} continues with only what its changelogs have. ` +
+    "Unless the application was reset, results may lack earlier input: reset it to process the input again";
 }
