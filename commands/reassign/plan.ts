@@ -43,7 +43,13 @@ export default command({
     and do not overfill disks. Changes nothing. Replicas stay on their current brokers where
     possible. With only --replication-factor, replicas are added or removed and none move. Execute
     the plan with kq reassign execute or kafka-reassign-partitions.`,
-  args: [],
+  args: [{
+    name: "TOPIC",
+    flag: "topic",
+    doc: "A topic or a pattern; same as --topics",
+    optional: true,
+    many: true,
+  }],
   flags: {
     topics: {
       kind: "text",
@@ -95,16 +101,21 @@ export default command({
     "kq reassign plan --topics 'orders.*' --replication-factor 3 -o plan.json",
     "kq reassign plan --brokers 1,2,3,4 -o table",
   ],
-  run: (context, { flags }) =>
+  run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
       const output = outputOf(flags.output);
       const rate = parseThrottle(flags.throttle);
-      const isChosen = await topicFilter(context, flags);
+      const patterns = args.concat(flags.topics ?? []);
+      const isChosen = await topicFilter(
+        context,
+        patterns,
+        flags["topics-to-move-json-file"],
+      );
       const holders = flags.brokers === undefined
         ? null
         : parseBrokerIds("--brokers", flags.brokers);
       await incompleteIfHidden(context, admin, "topics", {
-        args: flags.topics === undefined ? [] : [flags.topics],
+        args: patterns,
         isRegex: true,
       });
       const placement = await readPlacement(admin);
@@ -115,6 +126,14 @@ export default command({
         throw new ExitError(
           ExitCode.NOT_FOUND,
           "no partitions to plan: kq topic list --internal shows the topics",
+        );
+      }
+      for (const text of patterns) {
+        const pattern = topicPattern(text);
+        if (chosen.some(({ topic }) => pattern.test(topic))) continue;
+        throw new ExitError(
+          ExitCode.NOT_FOUND,
+          `no topic matches ${text}: kq topic list --internal shows the topics`,
         );
       }
       for (const id of holders ?? []) {
@@ -211,19 +230,15 @@ async function write(
 
 async function topicFilter(
   context: CommandContext,
-  flags: {
-    readonly topics: string | undefined;
-    readonly "topics-to-move-json-file": string | undefined;
-  },
+  texts: readonly string[],
+  file: string | undefined,
 ): Promise<(topic: string) => boolean> {
-  const file = flags["topics-to-move-json-file"];
   if (file === undefined) {
-    const pattern = flags.topics === undefined
-      ? null
-      : topicPattern(flags.topics);
-    return (topic) => pattern === null || pattern.test(topic);
+    const patterns = texts.map((text) => topicPattern(text));
+    return (topic) =>
+      patterns.length === 0 || patterns.some((pattern) => pattern.test(topic));
   }
-  if (flags.topics !== undefined) {
+  if (texts.length > 0) {
     throw new UsageError("--topics and a topics file are mutually exclusive");
   }
   const name = sourceName(file);
