@@ -11,6 +11,7 @@ import { noteMyid } from "../../core/ensemble/membership.ts";
 import { HostError } from "../../core/platform/host/host.ts";
 import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 export default command({
   details: `
@@ -48,6 +49,9 @@ export default command({
   ],
   run: async ({ host, note }, { flags, args: [backup, directory] }) => {
     const { disk, clock } = host;
+    if (flags.id !== undefined && disk.stat(`${directory}/myid`) !== null) {
+      warnIgnored({ note }, flags, ["id"], `on the existing ${directory}/myid`);
+    }
     const aside = `version-2.before-${clock.wallMs()}`;
     try {
       if (flags["dry-run"]) {

@@ -14,6 +14,7 @@ import {
 import type { FaultRule } from "../../core/broker/features/faults/types.ts";
 import { printFaults, withFaultAdmin } from "./_faults.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 export default command({
   details: `
@@ -72,6 +73,9 @@ export default command({
   run: async (context, { flags }) => {
     const { error, drop, when, api, topic, broker } = flags;
     const { skip, count, probability, seed } = flags;
+    if (probability === undefined) {
+      warnIgnored(context, flags, ["seed"], "without --probability");
+    }
     const rule: FaultRule = {
       ...{ error, drop, when, api, topic, broker, skip, count, probability },
       ...{ seed, delayMs: flags.delay, clientId: flags["client-id"] },

@@ -31,6 +31,7 @@ import { MetadataLogError } from "../../core/log/metadata_log/read_log.ts";
 import { parseSnapshotName } from "../../core/log/metadata_log/snapshot_file.ts";
 import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const TIMEOUT_MS = 120_000;
 const HINT_MS = 10_000;
@@ -84,6 +85,14 @@ export default command({
     ) {
       throw new UsageError(
         "Apache Kafka runs one broker from a file: drain the others, and start this node once with brokers.per.machine=1 (see docs/operate/deploy.md)",
+      );
+    }
+    if (flags.snapshot !== undefined) {
+      warnIgnored(
+        context,
+        flags,
+        ["release-version"],
+        "with --snapshot, which has the feature levels",
       );
     }
     if (flags["dry-run"]) {

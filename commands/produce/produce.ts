@@ -32,6 +32,7 @@ import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { hiddenTopicError } from "../../core/tools/topics/topic_partitions.ts";
 import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
 import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const FLAGS = {
   key: {
@@ -227,6 +228,14 @@ export default command({
     }
     const isEncoded =
       (flags.encode ?? flags.schema ?? flags["schema-id"]) !== undefined;
+    if (!isEncoded) {
+      warnIgnored(
+        context,
+        flags,
+        ["schema-registry"],
+        "without --encode, --schema or --schema-id",
+      );
+    }
     const isSingleTombstone = flags.tombstone && flags.key !== undefined &&
       files.length === 0;
     const isTyped = files.length === 0 && !isSingleTombstone &&

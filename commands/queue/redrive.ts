@@ -22,6 +22,7 @@ import { createProducer } from "../../core/client/producer.ts";
 import { Originals } from "./_originals.ts";
 import { Redrive } from "./_redrive.ts";
 import { TextSearch } from "../../core/tools/cli/formats/text_search.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 /** The default `buffer.memory`. The topic has accepted these records before, so its limit should decide. */
 const RECORD_BYTES_MAX = 32 * 1024 * 1024;
@@ -111,6 +112,9 @@ export default command({
     const { host } = context;
     const spec = parseTopicSpec(topic);
     if (flags.to !== undefined) checkTopicName(flags.to);
+    if (flags.untracked) {
+      warnIgnored(context, flags, ["progress-group"], "with --untracked");
+    }
     const conditions = [
       ...flags.grep.map((text) => new TextSearch(text)).map(
         (text): Condition => (fields) => fields.mentions(text),

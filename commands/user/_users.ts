@@ -34,6 +34,7 @@ import {
   zkTlsFlags,
 } from "../../core/tools/zookeeper/zk_tls.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 /** Selects the cluster whose users are accessed. */
 export const userFlags = {
@@ -122,6 +123,17 @@ export async function withUsers<T>(
 ): Promise<T> {
   if (flags.zookeeper !== undefined && flags.data !== undefined) {
     throw new UsageError("--zookeeper and --data are mutually exclusive");
+  }
+  if (flags.zookeeper === undefined) {
+    warnIgnored(context, flags, ["zk-tls-config-file"], "without --zookeeper");
+  }
+  if ((flags.zookeeper ?? flags.data) !== undefined) {
+    warnIgnored(context, flags, [
+      "bootstrap-server",
+      "command-config",
+      "profile",
+      "X",
+    ], "with --zookeeper or --data");
   }
   if (flags.data !== undefined) {
     return await withFiles(context, flags.data, mayCreate, use);

@@ -13,6 +13,7 @@ import {
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { validateAcl } from "./_dry_run.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const ANY_VERSION = -1;
 
@@ -47,6 +48,9 @@ export default command({
   run: (context, { flags, args }) => {
     const path = checkPath(args[0]);
     const wanted = parseAcl("--set", flags.set);
+    if (wanted.length === 0) {
+      warnIgnored(context, flags, ["version"], "without --set");
+    }
     return withZooKeeper(context, flags, async (client) => {
       if (wanted.length > 0 && flags["dry-run"]) {
         await validateAcl(client, path, wanted);

@@ -24,6 +24,7 @@ import {
 } from "../../core/tools/zookeeper/zk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { validateWrite } from "./_dry_run.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 const FLAGS = {
   stdin: { kind: "switch", doc: "Read the data from standard input" },
@@ -95,7 +96,15 @@ export default command({
       if (flags["dry-run"]) {
         return await preview(context, client, { path, mode, data }, flags);
       }
-      if (flags.parents) await makeParents(client, path);
+      if (flags.parents) {
+        await makeParents(client, path);
+        warnIgnored(
+          context,
+          flags,
+          ["acl"],
+          "on parents; those that --parents creates are open to anyone",
+        );
+      }
       try {
         const znode = { path, data, mode, acl, ttlMs: flags.ttl };
         const made = await client.create(znode);

@@ -26,7 +26,11 @@ export function warnIgnored<F, K extends FlagName<F>>(
   condition: string,
 ): void {
   for (const name of givenFlags(flags, names)) {
-    note(`warning: --${name} has no effect ${condition}`);
+    note(
+      `warning: ${
+        name.length === 1 ? "-" : "--"
+      }${name} has no effect ${condition}`,
+    );
   }
 }
 
