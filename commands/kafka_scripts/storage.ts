@@ -187,7 +187,7 @@ async function format(
     features.set(name, wanted);
   }
   const voters = votersOf(context, config, flags);
-  if (voters !== undefined) {
+  if (voters !== undefined && !kraftSettings(config)?.staticVoters) {
     rejectFlags(
       flags,
       ["no-initial-controllers"],
@@ -242,6 +242,14 @@ function votersOf(
     return [{ id: settings.nodeId, host: host || "localhost", port }];
   }
   warnIgnored(context, flags, ["standalone"], "without a dynamic quorum");
+  if (settings?.staticVoters) {
+    warnIgnored(
+      context,
+      flags,
+      ["initial-controllers"],
+      "with controller.quorum.voters",
+    );
+  }
   return flags["initial-controllers"]?.split(",").map((item) => {
     const end = item.lastIndexOf(":");
     return {

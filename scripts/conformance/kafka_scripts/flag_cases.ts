@@ -183,7 +183,6 @@ export const ONLY_KQ_APPLIES: Pairs = {
   "configs --alter": ["add-config-file"],
   "metadata-quorum add-controller": ["bootstrap-controller"],
   "metadata-quorum remove-controller": ["bootstrap-controller"],
-  "storage format": ["initial-controllers"],
 };
 
 /** Kafka throttles a plan that moves nothing. kq sets no throttle, and warns. */

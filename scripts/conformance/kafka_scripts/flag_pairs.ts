@@ -6,8 +6,6 @@
 //
 //   SCRIPT…   only these, such as topics or acls
 //   --show    prints the verdict of each pair
-//
-// short: scripts/deno run -A scripts/conformance/kafka_scripts/flag_pairs.ts configs
 
 import { kafkaScripts } from "../../../commands/kafka_scripts/mod.ts";
 import { commands } from "../../../commands/mod.ts";
