@@ -208,6 +208,36 @@ export const wrongResults: readonly WrongResult[] = [
       "a script that searched standard output for Kafka's error did not find it",
     calls: /^kq kafka-.* --topic missing [^#]*$|^twice kq kafka-acls\.sh/,
   },
+  {
+    releases: ["v0.13.0"],
+    wrongResult:
+      "Kafka's scripts ignored a flag, and so deleted or granted more than was asked",
+    calls:
+      /^kq kafka-.* (--delete --topic d --partitions 1|--delete --group g --topic b|--remove --topic a --operation Read --force|--topic a --idempotent)$/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult:
+      "Kafka's scripts exited with 0 without the change or the filter that a flag asked for",
+    calls:
+      /^kq kafka-topics\.sh (--alter .* --replication-factor 3|--list .* --under-replicated-partitions)$/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult:
+      "streams reset --from-file reset other topics than --input-topics named",
+    calls: /kq streams reset g --from-file - --input-topics b/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult: "offset copy dropped the offsets' metadata",
+    calls: /^kq offset list copied -o csv$/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult: "an import of an unchanged offset deleted its metadata",
+    calls: /^kq offset list g -o csv$/,
+  },
 ];
 
 /** Whether the result that a release gave for this call is known to be wrong. */

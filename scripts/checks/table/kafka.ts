@@ -48,6 +48,12 @@ export const kafka: readonly Check[] = [
     printsCounts: true,
   },
   {
+    name: "each action and flag of Kafka's scripts beside Kafka 4.4's tools",
+    short: [`${RUN} scripts/conformance/kafka_scripts/flag_pairs.ts`, 15],
+    needs: ["Java and Maven"],
+    printsCounts: true,
+  },
+  {
     name: "the 25 questions on Apache Kafka, with prefixed ACLs",
     short: [`${RUN} scripts/conformance/questions.ts`, 15],
     needs: ["Java and Maven"],

@@ -1,0 +1,21 @@
+# Flags that an action does not use, and the metadata of offsets.
+# Since v0.13.0.
+coordinator && cluster_broker 1 localhost:9092 authorizer.class.name=kafka.security.authorizer.AclAuthorizer super.users=User:ANONYMOUS offsets.topic.replication.factor=1 offsets.topic.num.partitions=1
+kq topic create a b c d -o name
+printf 'topic,partition,offset,metadata-base64\na,0,0,bm90ZQ==\n' | kq offset import - g --execute
+kq offset export g
+kq offset copy --from g --to copied --execute
+kq offset list copied -o csv
+echo a,0,0 | kq offset import - g --execute
+kq offset list g -o csv
+kq kafka-topics.sh --alter --topic b --partitions 2 --replication-factor 1
+kq kafka-topics.sh --create --topic e --partitions 2 --replica-assignment 1,1
+kq kafka-acls.sh --add --allow-principal User:a --producer --operation Write --topic a --force
+kq kafka-consumer-groups.sh --delete --group copied --execute
+kq kafka-topics.sh --list --topic a --under-replicated-partitions
+kq kafka-topics.sh --alter --topic c --partitions 3 --replication-factor 3
+kq kafka-topics.sh --delete --topic d --partitions 1
+kq kafka-acls.sh --remove --topic a --operation Read --force
+kq kafka-acls.sh --add --allow-principal User:a --topic a --idempotent
+echo a,0,0 | kq streams reset g --from-file - --input-topics b --execute
+kq kafka-consumer-groups.sh --delete --group g --topic b
