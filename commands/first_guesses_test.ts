@@ -135,3 +135,22 @@ Deno.test("a server on a terminal says once how to hide its audit lines", () => 
     true,
   ]);
 });
+
+Deno.test("reassign plan takes topics as other commands do", () =>
+  withBrokers(2, async (world) => {
+    const kq = (line: string) => typed(`${line} -b b1:9092`, world.host(1));
+    await kq("topic create pay other --replica-assignment 1");
+    for (const words of ["pay", "--topic pay", "--topics pay"]) {
+      const { out } = await kq(`reassign plan ${words} -r 2`);
+      deepEqual(out.match(/pay|other/g), ["pay"]);
+    }
+    equal((await kq("reassign plan pay missing")).code, 4);
+  }));
+
+Deno.test("broker start takes settings and --data as coordinator start does", async () => {
+  const { out } = await typed(
+    "broker start num.partitions=7 --data /somewhere --print-config",
+  );
+  match(out, /^num\.partitions=7$/m);
+  match(out, /^log\.dirs=\/somewhere$/m);
+});

@@ -79,6 +79,11 @@ export default command({
     name: "FILE",
     doc: "A Kafka server.properties file",
     optional: true,
+  }, {
+    name: "KEY=VALUE",
+    doc: "Same as --override",
+    optional: true,
+    many: true,
   }],
   flags: {
     config: {
@@ -86,6 +91,11 @@ export default command({
       short: "c",
       value: "FILE",
       doc: "Same as the argument",
+    },
+    data: {
+      kind: "text",
+      value: "DIR",
+      doc: `Data directory; sets log.dirs (default ${DEFAULT_DATA})`,
     },
     ...brokerConfigFlags,
     ...consoleFlags,
@@ -119,14 +129,19 @@ export default command({
   isServer: true,
   supervisedFlag: "--broker-index",
   run: async (given, { flags, args }) => {
-    const path = args[0] ?? flags.config;
-    if (args[0] !== undefined && flags.config !== undefined) {
+    const isSetting = (text: string): boolean =>
+      /^\w[\w.-]*=/.test(text) && !isFile(given, text);
+    const [path, ...otherPaths] = args.filter((text) => !isSetting(text))
+      .concat(flags.config ?? []);
+    if (otherPaths.length > 0) {
       throw new UsageError("the configuration file is given twice");
     }
     const override = [
       ...consoleOverrides(flags),
       ...registryOverrides(flags),
       ...faultOverrides(flags),
+      ...flags.data === undefined ? [] : [`log.dirs=${flags.data}`],
+      ...args.filter(isSetting),
       ...flags.override,
     ];
     const loaded = namedBrokerConfig(given, path, { ...flags, override });
@@ -449,4 +464,14 @@ async function runBroker(
       : `broker ${broker.broker.brokerId} stopped, and will recover its logs at the next start`,
     STATUS,
   );
+}
+
+/** A setting may be too long for a path, or have characters that a path cannot have. */
+function isFile({ host }: CommandContext, text: string): boolean {
+  try {
+    return host.disk.stat(text) !== null;
+  } catch (error) {
+    if (error instanceof HostError) return false;
+    throw error;
+  }
 }

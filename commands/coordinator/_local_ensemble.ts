@@ -40,7 +40,10 @@ export async function runLocalEnsemble(
   const tell = async () => {
     const isReady = await waitForLeader(host, ports, interrupted);
     if (!isReady) return note(`no leader within ${READY_MS} ms`);
-    await context.out.line(ports.map((port) => `${LOOPBACK}:${port}`).join());
+    const connect = ports.map((port) => `${LOOPBACK}:${port}`).join();
+    note(`to check the ensemble: kq coordinator status ${connect}`);
+    note(`to add a broker: kq broker start zookeeper.connect=${connect}`);
+    await context.out.line(connect);
     await context.out.flush();
   };
   tell().catch((error) => note(String(error)));

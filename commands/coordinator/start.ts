@@ -123,7 +123,8 @@ const ownFlags = {
     min: 1,
     max: 15,
     value: "N",
-    doc: "Start a local test ensemble of this many server processes",
+    doc:
+      "Start a local test ensemble of this many server processes; typed at a prompt, it takes free ports from 2181 on",
   },
 } as const satisfies FlagRows;
 
@@ -156,13 +157,31 @@ export default command({
     const settings = settingsOf(given, args);
     if (given.ensemble !== undefined) {
       const { runLocalEnsemble } = await import("./_local_ensemble.ts");
+      const isPerServer = ({ key }: Setting): boolean =>
+        key === "dataDir" || key === "clientPort";
+      const ignored = [
+        ...settings.file === undefined ? [] : [settings.file],
+        ...given.id === undefined ? [] : ["--id"],
+        ...settings.overrides.filter((each) =>
+          isPerServer(each) &&
+          !["--data", "--client-port"].includes(each.source)
+        ).map(({ key }) => key),
+      ];
+      for (const name of ignored) {
+        context.note(
+          `warning: ${name} has no effect with --ensemble, which takes --data, --client-port and other settings as KEY=VALUE`,
+        );
+      }
       return await runLocalEnsemble(context, {
         count: given.ensemble,
         directory: given.data ?? DEFAULT_DATA,
         clientPort: given["client-port"] ?? 0,
-        keys: settings.overrides.filter(({ key }) =>
-          key !== "dataDir" && key !== "clientPort"
-        ),
+        // A script reads the printed addresses, and may need the default port for another server.
+        portsFrom: context.process.caller === "person" &&
+            given["client-port"] === undefined
+          ? Number(DEFAULT_CLIENT_PORT)
+          : undefined,
+        keys: settings.overrides.filter((each) => !isPerServer(each)),
       });
     }
     return await runServer(context, settings, given);
