@@ -133,8 +133,28 @@ export class Cluster {
     if (this.#isClosed || clock.monotonicMs() + pauseMs >= deadlineMs) {
       return false;
     }
+    this.noteRetry(failureCount);
     await sleep(clock, pauseMs);
     return !this.#isClosed;
+  }
+
+  /**
+   * Lookups prefer open connections, and a broker that is cut off from its cluster keeps naming
+   * itself as leader and coordinator. So repeated retries open a connection to a second broker.
+   */
+  noteRetry(retryCount: number): void {
+    if (retryCount < SECOND_BROKER_RETRY_COUNT) return;
+    const nodes = [...this.#metadata.nodes.values()];
+    const others = nodes.filter((node) =>
+      this.#pool.existing(node, "main") === null
+    );
+    if (others.length === 0 || nodes.length - others.length !== 1) return;
+    // A call that needs this broker reports its failure.
+    this.#pool.connection(
+      others[retryCount % others.length],
+      "main",
+      this.deadline(NEXT_BROKER_MS),
+    ).catch(() => {});
   }
 
   /**
@@ -439,6 +459,9 @@ export class Cluster {
     return made instanceof Promise ? made.then(send) : send(made);
   }
 }
+
+/** With the default backoff, most failovers are over before this many retries. */
+const SECOND_BROKER_RETRY_COUNT = 4;
 
 const NOT_CONTROLLER_CODE = 41;
 

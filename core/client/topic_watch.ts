@@ -53,6 +53,8 @@ export class TopicWatch {
   /** The callers of `nextRefresh` whose request has not begun. */
   readonly #refreshWaiters: (() => void)[] = [];
   #failureCount = 0;
+  /** Refreshes in quick succession, as while a leader keeps rejecting requests. */
+  #repeatCount = 0;
   #failure: Error | null = null;
   #unreported: Error | null = null;
   #lastAttemptMs = -Infinity;
@@ -242,6 +244,10 @@ export class TopicWatch {
   }
 
   async #fetchOnce(deadlineMs: number): Promise<void> {
+    const isRepeated = this.#nowMs() - this.#lastAttemptMs <
+      2 * this.#cluster.settings.retryBackoff.maxMs;
+    this.#repeatCount = isRepeated ? this.#repeatCount + 1 : 0;
+    this.#cluster.noteRetry(this.#repeatCount);
     this.#lastAttemptMs = this.#nowMs();
     this.#dropIdle();
     const asked = new Set(this.#topics.keys());
