@@ -4,6 +4,7 @@ import { logMemoryLimit } from "../../platform/config/broker/memory_budgets.ts";
 import { serveRelays } from "../handlers/controller/relayed_requests.ts";
 import { SaslListeners } from "../auth/sasl_listeners.ts";
 import { makeBroker } from "../api/broker.ts";
+import { watchOwnLosses } from "./lossy_voter.ts";
 import { BrokerServices } from "./broker_services.ts";
 import { dispatcher } from "../dispatch/dispatch.ts";
 import { FetchSessions } from "../common/fetch_sessions.ts";
@@ -82,6 +83,7 @@ export function startServing(
   });
   const serving = instance.serving = { broker, services, znodes, keeper };
   services.start(bound, instance.ownName);
+  instance.onClose(watchOwnLosses(broker));
   const served: Served = {
     broker,
     peers: services.peers,

@@ -150,6 +150,11 @@ export class Elector {
     return promise;
   }
 
+  /** Lets the other voters decide the next election, if they can do so soon. */
+  abstainOnce(): void {
+    this.#candidacyCount = FAILED_CANDIDACIES_MAX;
+  }
+
   /** The voters have changed: earlier votes no longer count. */
   restart(): void {
     if (this.#election !== null) this.#begin(this.#election);

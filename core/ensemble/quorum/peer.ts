@@ -155,6 +155,16 @@ export class Peer {
     await this.#running;
   }
 
+  /** Stops leading if some other servers are a majority, so that they elect one of their own. */
+  yieldTo(ids: readonly number[], reason: string): void {
+    const voters = this.configs.voters();
+    const hasMajority =
+      2 * ids.filter((id) => voters.has(id)).length > voters.size;
+    if (!(this.#role instanceof LeaderRole) || !hasMajority) return;
+    this.#elector.abstainOnce();
+    this.#role.stop(new RoleEnd(reason));
+  }
+
   async #listen(own: Address): Promise<void> {
     const host = this.#options.listensOnAll ? "" : own.host;
     await this.#links.listen({ host, port: own.port });

@@ -20,6 +20,14 @@ export interface LinkState {
   lossCountOf(brokerId: number): number;
 }
 
+/**
+ * Whether an ISR can do without a follower that loses packets. Even with
+ * `min.insync.replicas=1`, a slow second replica is better than none.
+ */
+export function canSpareFollower(othersCount: number, minIsr: number): boolean {
+  return othersCount >= Math.max(minIsr, 2);
+}
+
 export function linkBetween(a: number, b: number): Link {
   return a < b ? [a, b] : [b, a];
 }

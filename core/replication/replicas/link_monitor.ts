@@ -85,6 +85,10 @@ export class LinkMonitor implements LinkState {
       .reduce((sum, { lossCount }) => sum + lossCount, 0);
   }
 
+  isLossy(a: number, b: number): boolean {
+    return this.#faults.length > 0 && this.lossyPeersOf(a).includes(b);
+  }
+
   /** The brokers to which a broker has a lossy link. */
   lossyPeersOf(brokerId: number): number[] {
     const lossy = this.#faults.filter(({ kind }) => kind === "lossy");

@@ -6,6 +6,7 @@
 // records count once they are written, and with `flush.messages=1` once they are synced.
 // Followers get only what is written, so their progress is measured against that.
 
+import { canSpareFollower } from "../metadata/link_faults.ts";
 import type { TransactionEnd } from "../../log/producers/check_producer.ts";
 import { isInternalTopic } from "../metadata/topic_name.ts";
 import { type AppendResult, nothingAppended } from "../../log/log_parts.ts";
@@ -47,6 +48,8 @@ export interface LeaderContext extends DiskContext {
   readonly isSilent: (brokerId: number) => boolean;
   /** Whether a broker has not responded to this one since it registered. */
   readonly isUnreached: (brokerId: number) => boolean;
+  /** Whether the link to a broker loses packets. */
+  readonly isLossy: (brokerId: number) => boolean;
   /** Whether a planned change of a partition's leader is in progress. */
   readonly isHandingOver: (partition: Partition) => boolean;
   /** Whether this broker was just paused for so long that it may have been replaced. */
@@ -127,10 +130,15 @@ export class Partition {
   #leadershipStart = { leaderEpoch: -1, offset: 0 };
   #isCompared = false;
   #leaderHighWatermark: number | null = null;
+  /** No write waits for a follower outside the ISR that loses packets, unless the ISR needs it. */
+  readonly #isCandidate = (id: number): boolean =>
+    this.#context.isLive(id) &&
+    !(this.#context.isLossy(id) &&
+      canSpareFollower(this.#leadership.isr.length, this.#minIsr(this.#log!)));
   /** An ISR member may become leader at any time, so other brokers must be able to reach it. */
   readonly #joinRules = {
     isLive: (id: number) =>
-      this.#context.isLive(id) && !this.#context.isUnreached(id),
+      this.#isCandidate(id) && !this.#context.isUnreached(id),
   };
   readonly #leaderWallMs = () =>
     this.#context.wallMsOf(this.#leadership.leaderId);
@@ -647,7 +655,8 @@ export class Partition {
   }
 
   #rules() {
-    const { monotonicMs, lagMaxMs, isLive, isSilent } = this.#context;
+    const { monotonicMs, lagMaxMs, isSilent } = this.#context;
+    const isLive = this.#isCandidate;
     return { nowMs: monotonicMs(), lagMaxMs: lagMaxMs(), isLive, isSilent };
   }
 

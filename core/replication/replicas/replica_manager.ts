@@ -138,6 +138,7 @@ export class ReplicaManager {
           config()["replica.fetch.wait.max.ms"] + timeoutMs() / 2,
       onReport: () => {
         if (cluster.isController) cluster.replicasLost();
+        for (const partition of options.partitions) partition.maybeExpandIsr();
       },
       onTick: () => fullDisk.tick(),
       onSilent: (brokerId, epoch) => {
@@ -182,6 +183,8 @@ export class ReplicaManager {
     });
     this.context = {
       isHandingOver: (partition) => handover.isInProgress(partition),
+      isLossy: (brokerId) =>
+        heartbeats.links.isLossy(cluster.brokerId, brokerId),
       isUnreached: (brokerId) => heartbeats.isUnreached(brokerId),
       monotonicMs: () => host.clock.monotonicMs(),
       lagMaxMs: () => config()["replica.lag.time.max.ms"],

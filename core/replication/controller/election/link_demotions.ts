@@ -12,6 +12,7 @@ import {
   isrMembers,
 } from "../../metadata/eligible_replicas.ts";
 import {
+  canSpareFollower,
   coverLinks,
   type LinkState,
   otherEnds,
@@ -19,9 +20,6 @@ import {
 import { brokersInMaintenance } from "../../metadata/maintenance.ts";
 import { brokerList } from "../../metadata/replica_logs.ts";
 import type { PartitionChange } from "./decide_changes.ts";
-
-/** Even with `min.insync.replicas=1`, a slow second replica is better than none. */
-const ISR_KEPT_MIN = 2;
 
 export interface Demotion {
   /** The other ends of its faulty links. */
@@ -90,7 +88,8 @@ export class LinkDemotions {
       !isLossy(id) && image.brokers.has(id)
     );
     return minIsr !== null && others.includes(partition.leader) &&
-      others.length >= Math.max(minIsr, ISR_KEPT_MIN);
+      this.#demoted.get(brokerId)!.peers.includes(partition.leader) &&
+      canSpareFollower(others.length, minIsr);
   }
 
   /** Removes the excluded followers from the ISRs. */

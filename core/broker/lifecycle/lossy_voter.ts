@@ -1,0 +1,28 @@
+// A combined node that loses packets gives up the leadership of the metadata quorum. Its
+// followers would otherwise keep losing it, and elect it again because its log is the newest.
+
+import { repeatEvery } from "../../ensemble/quorum/role.ts";
+import type { BrokerView } from "../api/broker.ts";
+
+/** Longer than an election takes. */
+const CHECK_INTERVAL_MS = 5000;
+
+/** @returns A function that stops the checks. */
+export function watchOwnLosses(
+  { host, brokerId, heartbeats, quorum }: BrokerView<"heartbeats" | "quorum">,
+): () => void {
+  if (quorum?.kind !== "controllers") return () => {};
+  const { links } = heartbeats;
+  return repeatEvery(host.clock, CHECK_INTERVAL_MS, () => {
+    // A successor must be running, and have no other faulty link.
+    const successors = heartbeats.heardWithin(CHECK_INTERVAL_MS).filter((id) =>
+      links.isLossy(brokerId, id) &&
+      links.faults.filter(({ link }) => link.includes(id)).length === 1
+    );
+    if (successors.length === 0) return;
+    quorum.localController()?.peer?.yieldTo(
+      successors,
+      "this node loses packets; check its network",
+    );
+  });
+}
