@@ -6,6 +6,7 @@
 //   one node is broken   if the other voters are a majority, writes and offset commits
 //                        resume well before a follower may lag out; no follower rejoins
 //                        without fetching; replication leaves reserved space free
+//   at quiet points      if health promises another failure, requests succeed without a node
 //   most disks are full  the nodes restart, and deleting a topic frees space
 //   once healed          health finds no problem; voters and in-sync replicas are equal; no
 //                        acknowledged record is lost, and no loss is reported
@@ -16,6 +17,7 @@ import { loadLazyModules } from "../../lazy_modules.ts";
 import { check, type Scenario, type ScenarioRun } from "../scenario.ts";
 import { CombinedNodes, type NodesShape } from "./combined_nodes.ts";
 import {
+  checkPromise,
   corruptBatch,
   corruptTree,
   cutAndObserve,
@@ -100,6 +102,8 @@ export async function runBadNodes(
         loss === undefined || hasLostDisks || name === "corrupt batch",
         `A loss is reported without a destructive fault: ${loss?.message}`,
       );
+      await checkPromise(nodes);
+      await nodes.settle();
     }
     for (const id of world.ids) world.machine(id).crash("kill");
   });

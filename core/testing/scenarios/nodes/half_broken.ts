@@ -61,6 +61,39 @@ export async function cutAndObserve(
   }
   const hasQuorum = kind === "blocked port" || survives(voters, target);
   await observe(nodes, target, hasFastFailover && hasQuorum);
+  // Without heartbeats, health does not learn of every cut.
+  if (hasFastFailover) await checkPromise(nodes, target);
+}
+
+/**
+ * If health promises that the cluster survives another failure, kills a node, expects requests to
+ * succeed, and starts the node again.
+ *
+ * @param broken A node through which no request is sent.
+ */
+export async function checkPromise(
+  nodes: CombinedNodes,
+  broken: number = -1,
+): Promise<void> {
+  const { random, world, probe } = nodes;
+  if (await probe.promisedFailures(witness(nodes, broken)) === 0) return;
+  const victim = random.pick([world.leaderId() ?? 1, random.pick(world.ids)]);
+  const others = world.ids.filter((id) => id !== victim && id !== broken);
+  nodes.logger(`-- health promises another failure: kill ${victim}`);
+  world.kill(victim);
+  const limitMs = nodes.nowMs + RESUME_MS;
+  await nodes.until(async () => {
+    const id = random.pick(others);
+    const failed = (await probe.failingRequests(id)).join(", ");
+    check(
+      failed === "" || nodes.nowMs < limitMs,
+      `Health promised another failure, but without node ${victim} these fail: ${failed}; ${
+        probe.describe(id)
+      }`,
+    );
+    return failed || null;
+  });
+  nodes.start(victim);
 }
 
 export async function fillDisk(nodes: CombinedNodes): Promise<void> {

@@ -9,7 +9,10 @@ import {
 } from "../../../platform/wire/kafka/messages/offset_commit.ts";
 import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";
 import type { PartitionImage } from "../../../replication/metadata/cluster_image.ts";
-import { clusterHealth } from "../../../tools/health/cluster_health.ts";
+import {
+  type ClusterHealth,
+  clusterHealth,
+} from "../../../tools/health/cluster_health.ts";
 import {
   batchOf,
   produceOne,
@@ -127,15 +130,28 @@ export class NodeProbe {
     id: number,
     kind: "problems" | "dataProblems" = "problems",
   ): Promise<readonly string[]> {
+    const health = await this.#health(id);
+    return health instanceof Error ? [health.message] : health[kind];
+  }
+
+  /** How many more node failures health promises that the cluster survives. */
+  async promisedFailures(id: number): Promise<number> {
+    const health = await this.#health(id);
+    return health instanceof Error
+      ? 0
+      : health.tolerance.nodes?.failureCount ?? 0;
+  }
+
+  async #health(id: number): Promise<ClusterHealth | Error> {
     const admin = createAdmin(this.#world.host, {
       "bootstrap.servers": `n${id}:9092`,
       "default.api.timeout.ms": "10000",
     });
     try {
-      return (await clusterHealth(admin))[kind];
+      return await clusterHealth(admin);
     } catch (error) {
       if (error instanceof KafkaError || error instanceof HostError) {
-        return [error.message];
+        return error;
       }
       throw error;
     } finally {
