@@ -17,12 +17,16 @@ import { Schemas } from "./screens/schemas.tsx";
 import { Topics } from "./screens/topics.tsx";
 import { VisitContext } from "./visit.ts";
 import { useCall } from "./use_call.ts";
+import { Events } from "./screens/events.tsx";
+import { Clients } from "./screens/clients.tsx";
 
 const SCREENS = Object.entries({
   Overview,
+  Events,
   Topics,
   Messages,
   Groups,
+  Clients,
   Schemas,
   Brokers,
   Access,

@@ -41,11 +41,12 @@ export const TAIL_ROWS = 1000;
  * Runs a call, and reruns it when it changes.
  *
  * @param mode `again`: repeatedly while the page is visible. `once`: with rows shown as
- * they arrive. `tail`: the same, but only the last rows are kept.
+ * they arrive. `tail`: the same, but only the last rows are kept. `minutely`: like
+ * `again`, once a minute.
  */
 export function useCall<T>(
   call: Call | null,
-  mode: "again" | "once" | "tail" = "again",
+  mode: "again" | "minutely" | "once" | "tail" = "again",
 ): Called<T> {
   const key = JSON.stringify(call);
   const [state, setState] = useState({ key, output: NOTHING as Output<T> });
@@ -58,7 +59,8 @@ export function useCall<T>(
     };
     if (call === null || mode !== "again") show(NOTHING);
     if (call === null) return;
-    if (mode === "again") void repeat(call, own.signal, show);
+    if (mode === "again") void repeat(call, own.signal, show, EVERY_MS);
+    else if (mode === "minutely") void repeat(call, own.signal, show, 60_000);
     else void collect(call, own.signal, show, mode === "tail").then(show);
     return () => own.abort();
   }, [key, round]);
@@ -78,6 +80,7 @@ async function repeat<T>(
   call: Call,
   signal: AbortSignal,
   show: (output: Output<T>) => void,
+  everyMs: number,
 ): Promise<void> {
   for (let isFirst = true; !signal.aborted; isFirst = false) {
     const startMs = performance.now();
@@ -88,7 +91,7 @@ async function repeat<T>(
     const isUrgent = isFirst || call.command === "cluster health";
     const restMs = isUrgent ? 0 : (performance.now() - startMs) * REST_FACTOR;
     await new Promise((done) =>
-      setTimeout(done, Math.min(Math.max(restMs, EVERY_MS), REST_MAX_MS))
+      setTimeout(done, Math.max(Math.min(restMs, REST_MAX_MS), everyMs))
     );
     // A hidden tab gets no animation frames.
     await new Promise(requestAnimationFrame);

@@ -59,6 +59,7 @@ const EXPECTED = [
     /CLUSTER_AUTHORIZATION_FAILED|no permission.*cluster/i,
     "You are not authorized to see this.",
   ],
+  [/this cluster keeps no events/, "This cluster keeps no events."],
 ] as const;
 
 /** Rewrites flag names in command messages to the names of the page's fields. */

@@ -4,7 +4,16 @@ import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import { type Figure, moment } from "../format.ts";
 
+/** A vertical line, whose text shows at the pointer. */
+export interface Mark {
+  readonly seconds: number;
+  readonly text: string;
+}
+
 interface ChartProps {
+  readonly marks: readonly Mark[];
+  /** It shows at most this much of the data. */
+  readonly spanSeconds: number;
   readonly names: readonly string[];
   /** Seconds since 1970, then the values of each name. */
   readonly data: uPlot.AlignedData;
@@ -13,6 +22,8 @@ interface ChartProps {
 
 const COLORS = ["#4c6ef5", "#12b886"];
 const HEIGHT = 190;
+const MARK_WIDTH = 9;
+const MARK_LINES_MAX = 10;
 const SPAN_MIN_SECONDS = 60;
 const AXIS: uPlot.Axis = {
   stroke: "#7d8799",
@@ -23,12 +34,18 @@ const AXIS: uPlot.Axis = {
 export function Chart(props: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>();
+  const latest = useRef(props);
+  latest.current = props;
   useEffect(() => {
     const element = box.current!;
     const size = () => ({ width: element.clientWidth, height: HEIGHT });
     const made = plot.current = new uPlot(
-      { ...size(), ...optionsOf(props) },
-      props.data,
+      {
+        ...size(),
+        ...optionsOf(props),
+        hooks: { draw: [(drawn) => drawMarks(drawn, latest.current.marks)] },
+      },
+      shownData(props),
       element,
     );
     const observer = new ResizeObserver(() => made.setSize(size()));
@@ -38,8 +55,41 @@ export function Chart(props: ChartProps) {
       made.destroy();
     };
   }, []);
-  useEffect(() => plot.current!.setData(props.data), [props.data]);
+  useEffect(() => plot.current!.setData(shownData(props)), [
+    props.data,
+    props.marks,
+    props.spanSeconds,
+  ]);
   return <div class="chart" ref={box} />;
+}
+
+function shownData({ data, spanSeconds }: ChartProps): uPlot.AlignedData {
+  const [times] = data;
+  const first = times.findIndex((time) =>
+    time >= times[times.length - 1] - spanSeconds
+  );
+  return data.map((values) => values.slice(first)) as uPlot.AlignedData;
+}
+
+/** Marks that would overlap share one line. The first sample stands for the minute before it. */
+function drawMarks(plot: uPlot, marks: readonly Mark[]): void {
+  const { over, scales: { x: { min = 0, max = 0 } } } = plot;
+  for (const old of over.querySelectorAll(".mark")) old.remove();
+  const leftOf = ({ seconds }: Mark): number =>
+    plot.valToPos(Math.max(min, Math.min(seconds, max)), "x");
+  for (
+    const same of Map.groupBy(
+      marks.filter(({ seconds }) => seconds >= min - 60),
+      (mark) => Math.round(leftOf(mark) / MARK_WIDTH),
+    ).values()
+  ) {
+    const line = over.appendChild(document.createElement("div"));
+    line.className = "mark";
+    line.style.left = `${leftOf(same[0])}px`;
+    line.title = same.slice(0, MARK_LINES_MAX).map(({ seconds, text }) =>
+      `${moment(seconds * 1000)} ${text}`
+    ).join("\n");
+  }
 }
 
 function optionsOf(

@@ -12,6 +12,7 @@ import { DeadLetters, type QueueCounts, QueueTiles } from "./group_queue.tsx";
 import { Reset } from "./group_reset.tsx";
 import { Action } from "../parts/action.tsx";
 import { Field, useFields } from "../parts/form.tsx";
+import { EventList } from "./events.tsx";
 
 interface Lag {
   readonly lag: number | null;
@@ -160,6 +161,7 @@ function Group({ name }: { name: string }) {
       {isShare && <DeadLetters group={name} />}
       {(isShare || isStreams) && <Configs type="group" name={name} />}
       <DeleteGroup name={name} />
+      <EventList filter={{ group: name }} />
     </>
   );
 }

@@ -1,7 +1,11 @@
 // The cluster overview: problems in plain sentences, traffic, and lagging groups.
 
-import { useMemo, useRef } from "preact/hooks";
-import type { BrokerRow } from "../../core/broker/features/console/rows.ts";
+import { useMemo, useRef, useState } from "preact/hooks";
+import type {
+  BrokerRow,
+  EventRecord,
+  LoadRow,
+} from "../../core/broker/features/console/rows.ts";
 import {
   byteRate,
   bytes,
@@ -19,10 +23,12 @@ import { Card } from "../parts/card.tsx";
 import { Chart } from "../parts/chart.tsx";
 import { Table } from "../parts/table.tsx";
 import { link } from "../place.ts";
-import { noteTraffic } from "../traffic.ts";
+import { historyGaps, noteTraffic, withHistory } from "../traffic.ts";
 import { useCall } from "../use_call.ts";
 import { byLag, GROUP_COLUMNS, type GroupRow } from "./group_list.tsx";
 import { marksOf } from "./brokers.tsx";
+import { EVENT_COLUMNS } from "./events.tsx";
+import { Choice } from "../parts/form.tsx";
 
 interface Health {
   readonly isPartial?: boolean;
@@ -45,6 +51,14 @@ interface Problem {
 const LAG_HIGH = 1000;
 const LAG_LOOKS = 3;
 const GROUPS_SHOWN = 5;
+const EVENTS_SHOWN = 4;
+/** In seconds. */
+const SPANS = [
+  ["900", "15 minutes"],
+  ["3600", "1 hour"],
+  ["21600", "6 hours"],
+  ["86400", "24 hours"],
+] as const;
 
 export function Overview() {
   const health = useCall<Health>({ command: "cluster health" });
@@ -58,6 +72,12 @@ export function Overview() {
       ? null
       : { command: "group list", flags: { lag: true } },
   );
+  const history = useCall<LoadRow>({ command: "broker history" }, "minutely");
+  const events = useCall<EventRecord>({
+    command: "cluster events",
+    flags: { since: "24h", kind: "cluster,leader-changed,partition-offline" },
+  });
+  const [span, setSpan] = useState("86400");
   const behind = byLag(groups.rows).filter(({ lag, isComplete }) =>
     lag || !isComplete
   ).slice(
@@ -78,9 +98,36 @@ export function Overview() {
           notes={brokers.rows.flatMap(brokerNotes)}
         />
       </Card>
-      <Card title="Load" of={brokers} output="wide">
-        <Load brokers={brokers.rows} />
+      <Card
+        title="Load"
+        of={brokers}
+        output="wide"
+        also={[history.rows.length > 0 ? history.call : null]}
+        tools={<Choice label="Period" of={SPANS} value={span} set={setSpan} />}
+      >
+        <Load
+          brokers={brokers.rows}
+          history={history.rows}
+          events={events.rows}
+          spanSeconds={Number(span)}
+        />
       </Card>
+      {events.rows.length > 0 && (
+        <Card
+          title="Latest cluster events"
+          of={{
+            ...events,
+            notes: events.notes.filter((note) => !note.startsWith("note:")),
+          }}
+          tools={<a href={link("events")}>All events</a>}
+        >
+          <Table
+            rows={events.rows.slice(-EVENTS_SHOWN).reverse()}
+            columns={EVENT_COLUMNS.filter(({ title }) => title !== "Client")}
+            empty=""
+          />
+        </Card>
+      )}
       <Card title="Highest lag" of={groups}>
         <Table
           rows={behind}
@@ -185,11 +232,21 @@ function Verdict(
   );
 }
 
-function Load({ brokers }: { brokers: readonly BrokerRow[] }) {
-  const { times, bytesIn, bytesOut, recordsIn } = useMemo(
-    () => noteTraffic(brokers),
-    [brokers],
-  );
+interface LoadProps {
+  readonly brokers: readonly BrokerRow[];
+  readonly history: readonly LoadRow[];
+  readonly events: readonly EventRecord[];
+  readonly spanSeconds: number;
+}
+
+function Load({ brokers, history, events, spanSeconds }: LoadProps) {
+  const recent = useMemo(() => noteTraffic(brokers), [brokers]);
+  const { times, bytesIn, bytesOut, recordsIn } = withHistory(history, recent);
+  const gaps = historyGaps(history, brokers);
+  const marks = events.map(({ time, kind, subject, cause }) => ({
+    seconds: Date.parse(time) / 1000,
+    text: visible(`${kind} (${subject}): ${cause}`),
+  }));
   if (brokers.every(({ version }) => version === null)) {
     return (
       <p class="empty">
@@ -206,8 +263,8 @@ function Load({ brokers }: { brokers: readonly BrokerRow[] }) {
     <>
       <Tiles
         of={{
-          "Bytes in": byteRate(bytesIn.at(-1)),
-          "Bytes out": byteRate(bytesOut.at(-1)),
+          "Bytes in": byteRate(recent.bytesIn.at(-1)),
+          "Bytes out": byteRate(recent.bytesOut.at(-1)),
           "Busiest broker": percent(
             sorted(brokers.map((each) => each.busyShare)).at(-1),
           ),
@@ -227,9 +284,22 @@ function Load({ brokers }: { brokers: readonly BrokerRow[] }) {
           names={["Bytes in", "Bytes out"]}
           data={[times, bytesIn, bytesOut]}
           text={byteRate}
+          marks={marks}
+          spanSeconds={spanSeconds}
         />
-        <Chart names={["Records in"]} data={[times, recordsIn]} text={rate} />
+        <Chart
+          names={["Records in"]}
+          data={[times, recordsIn]}
+          text={rate}
+          marks={marks}
+          spanSeconds={spanSeconds}
+        />
       </div>
+      {gaps.length > 0 && (
+        <p class="empty">
+          The charts lack the past traffic of {gaps.join(", and of ")}.
+        </p>
+      )}
     </>
   );
 }

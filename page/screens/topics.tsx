@@ -23,6 +23,7 @@ import { useState } from "preact/hooks";
 import { PurgeTopic } from "./topic_purge.tsx";
 import { TopicSummary } from "./topic_summary.tsx";
 import { useVisit } from "../visit.ts";
+import { EventList } from "./events.tsx";
 
 interface TopicRow extends TopicUsage {
   readonly name: string;
@@ -123,7 +124,7 @@ const PARTITION_COLUMNS: Column<Partition>[] = [
   figure("End offset", (row) => row.latestOffset),
 ];
 
-const READ_TABS = ["Partitions", "Consumers", "Settings"];
+const READ_TABS = ["Partitions", "Consumers", "Events", "Settings"];
 const WRITE_TABS = ["Produce", "Purge or delete"];
 
 function Topic({ name, tab: wanted }: { name: string; tab?: string }) {
@@ -182,6 +183,7 @@ function Topic({ name, tab: wanted }: { name: string; tab?: string }) {
       {tab === "Consumers" && (
         <GroupList title="Groups that read it" topic={name} />
       )}
+      {tab === "Events" && <EventList filter={{ topic: name }} />}
       {tab === "Settings" && (
         <>
           <Configs key={revision} type="topic" name={name} />

@@ -32,6 +32,32 @@ async function overview(tab: Tab, shop: Shop) {
   await tab.picture("overview");
 }
 
+async function events(tab: Tab, shop: Shop) {
+  await tab.sees("Latest cluster events", "broker-stoppedbroker 3");
+  await tab.page.locator('.mark[title*="broker-stopped (broker 3)"]').first()
+    .waitFor();
+  await tab.follow("Events");
+  await tab.sees(
+    "Recent events",
+    "partition-offlinesessions:1",
+    "the events of broker 3 are missing",
+    "<b>x</b>",
+  );
+  await tab.picture("events");
+  await tab.submit("Search", { Topic: "copies" });
+  await tab.sees("Recent events", "--topic copies", "admin-changetopic copies");
+  match(await twin(tab, shop, "Recent events"), /admin-change +topic copies/);
+  await tab.page.goto(`${shop.url}#/topics?name=orders&tab=Events`);
+  await tab.sees("Recent events", "isr-shrankorders:");
+  await tab.picture("topic-events");
+  await tab.follow("Groups", "analytics");
+  await tab.sees("Recent events", "--group analytics", "the history begins");
+  await tab.follow("Clients");
+  await tab.sees("Connected clients", ODD_SHOWN);
+  await tab.sees("Clients that strain a broker", "None");
+  await tab.picture("clients");
+}
+
 async function topics(tab: Tab, shop: Shop) {
   await tab.follow("Topics");
   await tab.sees(
@@ -436,6 +462,7 @@ async function clusterGone(tab: Tab, shop: Shop) {
 /** In this order: each begins where the previous one ended. */
 export const STEPS = [
   overview,
+  events,
   topics,
   search,
   incompleteSearch,
