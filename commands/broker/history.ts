@@ -51,7 +51,13 @@ export default command({
       const { online, offline } = await knownBrokers(cluster);
       const results = await Promise.all(
         online.map((id) =>
-          callBroker(cluster, id, DESCRIBE_LOAD_HISTORY, { sinceMs }).catch(
+          callBroker(
+            cluster,
+            id,
+            DESCRIBE_LOAD_HISTORY,
+            { sinceMs },
+            flags.timeout,
+          ).catch(
             asError,
           )
         ),

@@ -115,7 +115,7 @@ export default command({
         topic,
         group,
         client,
-      });
+      }, flags.timeout);
       const { events, errors, gaps } = await readCluster(cluster, reader);
       if (reader.histories.size === 0) {
         throw errors.values().find((error) => !isUnsupported(error)) ??
@@ -128,6 +128,9 @@ export default command({
         if (follow) context.note(`warning: ${gap}`);
         else context.incomplete(gap);
       }
+      context.out.isPartial ||= reader.histories.values().some((
+        { isRestricted },
+      ) => isRestricted);
       const shown = events.filter(({ time }) => Date.parse(time) < untilMs);
       const print = eventPrinter(context.out, flags.output, follow);
       await print(shown);

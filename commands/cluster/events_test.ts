@@ -116,6 +116,10 @@ Deno.test("a user sees only the events of what they may describe", () =>
     );
     const all = await world.must("admin", "cluster events");
     match(
+      await world.must("admin", "cluster events --client bob"),
+      /login-failed/,
+    );
+    match(
       all,
       /access-denied .*User:bob.*Describe on Topic "a-t"\n(.*\n)*.*login-failed .*wrong password of "bob"/,
     );

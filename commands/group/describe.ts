@@ -121,6 +121,7 @@ export default command({
           lastRebalances(
             admin.cluster,
             showsRebalance ? found.map(({ group }) => group) : [],
+            context.note,
           ),
           mapConcurrently(
             found,

@@ -176,7 +176,14 @@ export class ClientStrain {
   }
 
   #report(resource: Resource, strain: Strain): StrainReport {
-    const clients = strain.clients.top(REPORTED_CLIENTS);
+    // Every script has a short-lived producer or two.
+    const clients = strain.clients.top(REPORTED_CLIENTS).filter((
+      { amount },
+      rank,
+    ) =>
+      rank === 0 || resource !== "short-lived-producers" ||
+      amount >= COUNTED[resource].countMin
+    );
     const [{ principal, clientId, peerHost, amount }] = clients;
     const who = principal === ""
       ? `${peerHost}, before any request`

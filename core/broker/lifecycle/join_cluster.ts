@@ -282,7 +282,10 @@ function loseDirectory(
     `The log directory "${path}" has failed: ${error.message}`,
     eventFacts({
       kind: "disk-failed",
-      cause: `"${path}" is offline: ${error.message}`,
+      // The path of a file would name its topic.
+      cause: `"${path}" is offline: ${
+        error.message.replaceAll(/"[^"]*"/g, "a file")
+      }`,
     }),
   );
   instance.serving?.services.refresh();

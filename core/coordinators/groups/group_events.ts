@@ -11,6 +11,7 @@ interface MemberName {
   readonly clientId: string;
   /** As Kafka prints it: `/127.0.0.1`. */
   readonly clientHost: string;
+  readonly successor?: MemberName;
 }
 
 interface GroupName {
@@ -179,6 +180,7 @@ export function expiryEvents(
   return events;
 }
 
-function clientOf({ clientId, clientHost }: MemberName): EventClient {
+function clientOf(member: MemberName): EventClient {
+  const { clientId, clientHost } = member.successor ?? member;
   return { clientId, host: clientHost.replace(/^\//, "") };
 }

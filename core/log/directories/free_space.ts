@@ -7,12 +7,13 @@
 // The file system is queried once a second, and also whenever half of the space above
 // the limit has been appended. An append itself only increments a counter.
 
-import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
+import type { Logger } from "../../platform/base/logger.ts";
 import { KIB, MIB, MINUTE_MS } from "../../platform/base/units.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { DelayedRemovals } from "./delayed_removals.ts";
+import { eventFacts } from "../../platform/base/events.ts";
 
 /** The default limit: enough for the broker's own writes, or a share of a small file system. */
 const DEFAULT_MIN_FREE_BYTES = 256 * MIB;
@@ -266,13 +267,22 @@ export class FreeSpace {
         `Log directory "${path}" is nearly full: ${freeBytes} bytes are ` +
         `free, ${waiting}and log.dirs.min.free.bytes keeps ${limitBytes}; writes ` +
         "resume when there is enough free space.";
-      if (!wasLow) report(this.#rejection, ERROR);
+      if (!wasLow) {
+        report(
+          this.#rejection,
+          eventFacts({ kind: "disk-full", cause: this.#rejection }),
+        );
+      }
     } else if (wasLow) {
       this.#rejection = null;
       report(
         `Log directory "${path}" accepts writes again: ${freeBytes} bytes ` +
           "are free.",
-        INFO,
+        eventFacts({
+          kind: "disk-recovered",
+          cause:
+            `"${path}" has ${freeBytes} bytes free, and accepts writes again`,
+        }),
       );
     }
   }

@@ -119,6 +119,9 @@ async function ofReleases(check: string, releases: string[], names = {}) {
   });
 }
 
+/** The checks that `commands/cluster/event_kinds_test.ts` triggers. */
+const OF_EVENTS = ["rebalances", "unread-records", "slow-disks"];
+
 /** The checks that only `core/testing/scenarios/remedies/` triggers. */
 const IN_REMEDIES = [
   "health",
@@ -579,7 +582,7 @@ Deno.test("every check has a test that triggers it, and is named in the manual",
   const names = CHECKS.map(({ name }) => name);
   deepStrictEqual(
     Object.keys(BREAKAGES),
-    names.filter((name) => !IN_REMEDIES.includes(name)),
+    names.filter((name) => ![...IN_REMEDIES, ...OF_EVENTS].includes(name)),
   );
   const page = Deno.readTextFileSync(
     new URL("../../../docs/operate/troubleshooting.md", import.meta.url),

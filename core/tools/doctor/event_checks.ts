@@ -1,4 +1,4 @@
-// kq doctor's notes from the brokers' recent events. They never change its exit code.
+// kq doctor's notes from the brokers' recent events. A note does not change its exit code.
 
 import type { EventRecord } from "../../broker/features/console/rows.ts";
 import { isUnsupported } from "../../client/client_error.ts";
@@ -11,6 +11,8 @@ import { SHARE } from "../groups/group_positions.ts";
 import { deletedUnread } from "../groups/groups.ts";
 import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
 import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
+import { describesCluster } from "../access/visibility.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 const ROUNDS_MIN = 10;
 /** A problem that has not occurred for this long is over. */
@@ -34,8 +36,13 @@ export const eventChecks: readonly Check[] = [{
 }, {
   name: "slow-disks",
   isAdvisory: true,
-  ofCluster: (cluster) =>
-    ofEvents(cluster, ["disk-slow"], RECENT_MS, slowDiskNotes),
+  ofCluster: async (cluster) => {
+    // The brokers would hide these events, which must not look like fast disks.
+    if (!await describesCluster(cluster.admin)) {
+      throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED");
+    }
+    return await ofEvents(cluster, ["disk-slow"], RECENT_MS, slowDiskNotes);
+  },
 }];
 
 async function ofEvents(

@@ -20,8 +20,9 @@ export async function callBroker<
   brokerId: number,
   api: Exchange<Q, R>,
   request: InferInput<Q>,
+  timeoutMs: number = ONE_BROKER.timeoutMs,
 ): Promise<Infer<R>> {
-  const deadlineMs = cluster.deadline(ONE_BROKER.timeoutMs);
+  const deadlineMs = cluster.deadline(timeoutMs);
   await connectInTime(cluster, brokerId, deadlineMs);
   const response = await cluster.callNode(brokerId, api, request, {
     deadlineMs,

@@ -53,10 +53,13 @@ export class EventReader {
   readonly histories: Map<number, History> = new Map();
   readonly #cluster: Cluster;
   readonly #filter: EventFilter;
+  readonly #timeoutMs: number | undefined;
   /** The entries that were returned, by their key, and by each change that they were the first to report. */
   readonly #returned = new Map<string, Reported>();
 
-  constructor(cluster: Cluster, filter: EventFilter) {
+  /** @param timeoutMs For each request to a broker. */
+  constructor(cluster: Cluster, filter: EventFilter, timeoutMs?: number) {
+    this.#timeoutMs = timeoutMs;
     this.#cluster = cluster;
     this.#filter = filter;
   }
@@ -97,6 +100,7 @@ export class EventReader {
         reportedBy,
         DESCRIBE_EVENTS,
         { ...this.#filter, startedMs, revision },
+        this.#timeoutMs,
       );
       this.histories.set(reportedBy, history);
       for (const event of events) {

@@ -5,6 +5,8 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { EventKind } from "../../platform/base/event_kinds.ts";
 import { SECOND_MS } from "../../platform/base/units.ts";
 import { EventReader } from "./event_reader.ts";
+import { isUnsupported } from "../../client/client_error.ts";
+import { errorText } from "../cli/item_errors.ts";
 
 const KINDS: EventKind[] = [
   "group-started",
@@ -16,10 +18,15 @@ const KINDS: EventKind[] = [
 /** Members that start or stop within this time count once. */
 const ROUND_MS = 15 * SECOND_MS;
 
-/** By group, from the groups' current coordinators. A group is missing if its coordinator reports none. */
+/**
+ * By group, from the groups' current coordinators. A group is missing if its coordinator reports none.
+ *
+ * @param note Gets a warning for each kq broker that could not be read.
+ */
 export async function lastRebalances(
   cluster: Cluster,
   groups: readonly { readonly group: string; readonly coordinator: number }[],
+  note: (line: string) => void,
 ): Promise<Map<string | null, EventRecord>> {
   const coordinators = new Map<string | null, number>(
     groups.map(({ group, coordinator }) => [group, coordinator]),
@@ -28,7 +35,18 @@ export async function lastRebalances(
     kinds: KINDS,
     group: groups.length === 1 ? groups[0].group : null,
   });
-  const { events } = await reader.read([...new Set(coordinators.values())]);
+  const { events, errors } = await reader.read([
+    ...new Set(coordinators.values()),
+  ]);
+  for (const [id, error] of errors) {
+    if (!isUnsupported(error)) {
+      note(
+        `warning: cannot read the last rebalances from broker ${id}: ${
+          errorText(error)
+        }`,
+      );
+    }
+  }
   // A member's return explains the join that follows it at once.
   const rankOf = ({ kind, lastTime }: EventRecord): number =>
     Date.parse(lastTime) + (kind === "member-returned" ? SECOND_MS : 0);

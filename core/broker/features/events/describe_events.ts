@@ -124,7 +124,7 @@ function describe(
   const client = visibleClient(event, authorizer);
   if (
     request.client !== null &&
-    !isClient(request.client, { ...client, transactionalId })
+    !isClient(request.client, { ...client, transactionalId, kind, cause })
   ) return null;
   const topics = topicsOf(entry).filter(({ name }) =>
     isWanted(request.topic, name) && sees("Topic", name)
@@ -181,8 +181,14 @@ function isWanted(wanted: string | null, name?: string): boolean {
 
 function isClient(
   wanted: string,
-  { clientId, principal, host, transactionalId }: Partial<Described>,
+  { clientId, principal, host, transactionalId, kind, cause }: Partial<
+    Described
+  >,
 ): boolean {
+  // Such a client has no principal, but the cause quotes the user that it claimed to be.
+  if (kind === "login-failed" && cause?.includes(JSON.stringify(wanted))) {
+    return true;
+  }
   return [host, principal, principal?.replace(/^User:/, ""), transactionalId]
     .includes(limitText(wanted, NAME_LENGTH_MAX)) ||
     clientId === limitText(wanted, CLIENT_TEXT_LENGTH_MAX) ||

@@ -4,8 +4,8 @@ import { leaderIdOf, roleOf } from "../../../ensemble/server/server_view.ts";
 import type { ClusterEvent } from "../../../platform/base/event_kinds.ts";
 import type { BrokerView } from "../../api/broker.ts";
 
-/** An election or a reconnection is over sooner. */
-const LOST_TICKS = 3;
+/** A tick takes a second. An election or a reconnection is usually over sooner. */
+const LOST_TICKS = 10;
 
 export class QuorumWatch {
   readonly #broker: BrokerView<"metrics" | "quorum">;
@@ -46,8 +46,7 @@ export class QuorumWatch {
       events.push({
         kind: "quorum-lost",
         brokerId,
-        cause:
-          "it has no connection to the quorum: a majority of the voters is down or unreachable",
+        cause: `it has had no connection to the quorum for ${LOST_TICKS} s`,
       });
     }
     return events;

@@ -198,6 +198,8 @@ function replaceStatic(
   known.completeJoin(rejectedJoin(ErrorCode.FENCED_INSTANCE_ID, oldId));
   known.completeSync(rejectedSync(ErrorCode.FENCED_INSTANCE_ID));
   group.renameMember(known, newMemberId);
+  const { clientId, clientHost } = event.member;
+  known.successor = { clientId, clientHost };
   step.events.push(
     replacementEvent(group, known.groupInstanceId!, event.member),
   );

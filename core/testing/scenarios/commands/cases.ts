@@ -205,6 +205,7 @@ export const CASES: readonly CommandCase[] = [
     ],
   },
   { line: "client list --sample 10ms", varies: STATE },
+  { line: "client list --top", varies: STATE },
   { line: "cluster events", varies: STATE },
   { line: "broker history", varies: STATE },
   { line: "broker list", varies: STATE },
