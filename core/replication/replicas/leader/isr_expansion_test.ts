@@ -1,7 +1,8 @@
-// A follower loses its log while the proposal to add it to the ISR is pending.
+// A follower joins the ISR only by what its current log and registration have reported.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { sleep } from "../../../platform/host/host.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { fetchRequest } from "../../../platform/wire/kafka/messages/fetch.ts";
 import { KafkaConnection } from "../../../platform/rpc/client.ts";
 import {
@@ -101,16 +102,66 @@ for (const request of ["arrives", "is retried"] as const) {
     expectSafeJoin(rebuild, request));
 }
 
-Deno.test("a restarted follower that sends no broker epoch is not in sync by an earlier proposal", async () => {
+/** Followers send their broker epoch since version 15. */
+function withFetchVersion(
+  version: number,
+  test: () => Promise<void>,
+): Promise<void> {
   const undo = replace(
     KafkaConnection,
     "versionOf",
     (versionOf) =>
-      function (this: KafkaConnection, schema) {
+      function (this: KafkaConnection, schema, versionMax) {
         return Object.is(schema, fetchRequest)
-          ? 14
-          : versionOf.call(this, schema);
+          ? version
+          : versionOf.call(this, schema, versionMax);
       },
   );
-  await expectSafeJoin(restartEmpty, "arrives").finally(undo);
-});
+  return test().finally(undo);
+}
+
+Deno.test("a restarted follower that sends no broker epoch is not in sync by an earlier proposal", () =>
+  withFetchVersion(14, () => expectSafeJoin(restartEmpty, "arrives")));
+
+for (const version of [14, 15]) {
+  Deno.test(`a follower that registers again without a restart rejoins an idle partition (Fetch v${version})`, () =>
+    withFetchVersion(version, () =>
+      withBrokers(2, async (world) => {
+        const { host, net } = world.zk;
+        const leaderId = world.broker(1).broker.cluster.image.controllerId;
+        const id = 3 - leaderId;
+        const { cluster, partitions } = world.broker(leaderId).broker;
+        await cluster.createTopic({
+          name: "t",
+          assignments: new Map([[0, [leaderId, id]]]),
+        });
+        await sleep(host.clock, 1000);
+        await produceOne(
+          await world.broker(leaderId).connect(),
+          "t",
+          batchOf(["a"]),
+        );
+        const partition = partitions.get("t", 0);
+        // Outside the ISR, its registration ends without a new leader epoch, so its fetches do not name the partition.
+        const changeIsrs = cluster.changeIsrs.bind(cluster);
+        cluster.changeIsrs = (proposals) =>
+          Promise.resolve(
+            proposals.map(() => ({
+              errorCode: ErrorCode.INELIGIBLE_REPLICA,
+              stored: null,
+            })),
+          );
+        await world.broker(id).stop();
+        await world.start(id);
+        await sleep(host.clock, 2000);
+        const { leaderEpoch } = partition.leadership;
+        net.partition(`b${id}`, "zk");
+        await sleep(host.clock, 8000);
+        ok(!cluster.image.brokers.has(id));
+        cluster.changeIsrs = changeIsrs;
+        net.heal();
+        await sleep(host.clock, 5000);
+        deepStrictEqual(partition.leadership.isr, [leaderId, id]);
+        strictEqual(partition.leadership.leaderEpoch, leaderEpoch);
+      })));
+}
