@@ -13,7 +13,7 @@ interface ClusterBrokerOptions {
   readonly isFlushing: boolean;
   /** The partitions whose ISR contains the broker. */
   readonly inSync: (id: number) => Iterable<string>;
-  readonly onStarted: (running: TestBroker) => void;
+  readonly onStarted?: (running: TestBroker) => void;
   readonly logger: (line: string) => void;
 }
 
@@ -79,7 +79,7 @@ export class ClusterBroker {
         this.#logger("serves");
         this.#isStarting = false;
         this.#running = running;
-        this.#options.onStarted(running);
+        this.#options.onStarted?.(running);
         running.running.failed.then((error) => {
           if (isAlive()) this.#fail(error);
         });
