@@ -192,6 +192,18 @@ export class SaslListeners {
       const users = plainUsers(options ?? new Map());
       if (users.size > 0) return () => plainServer(users);
       const key = jaasKey(listener, mechanism);
+      const own = configOfListener(this.#options.config(), texts, listener);
+      // Kafka starts with a JAAS file that covers only the listener's other mechanisms.
+      if (
+        options === null && sections.has("KafkaServer") &&
+        own["sasl.enabled.mechanisms"].length > 1
+      ) {
+        this.#options.logger(
+          `listener ${listener} rejects every PLAIN client, because the JAAS file has no PlainLoginModule; add the users there or in ${key}, or disable PLAIN`,
+          WARN,
+        );
+        return () => plainServer(users);
+      }
       throw new ConfigError(
         `${key}: expected the users of PLAIN, as ` +
           "org.apache.kafka.common.security.plain.PlainLoginModule required " +

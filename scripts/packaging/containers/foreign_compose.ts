@@ -10,8 +10,8 @@ import { type ComposeService, composeServices } from "./compose.ts";
 import type { Mount } from "./engine.ts";
 
 const KAFKA =
-  /(^|\/)(apache\/kafka(-native)?|confluentinc\/cp-(kafka|server)|(bitnami(legacy)?|wurstmeister|debezium)\/kafka)([:@]|$)/;
-const RUNS_AS_ROOT = /wurstmeister\/|\/cp-(kafka|server):[0-5]\./;
+  /(^|\/)(apache\/kafka(-native)?|confluentinc\/cp-((enterprise-)?kafka|server)|(bitnami(legacy)?|wurstmeister|debezium)\/kafka)([:@]|$)/;
+const RUNS_AS_ROOT = /wurstmeister\/|\/cp-((enterprise-)?kafka|server):[0-5]\./;
 
 export interface ForeignSetup {
   readonly kafka: readonly ComposeService[];

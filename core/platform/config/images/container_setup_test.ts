@@ -283,7 +283,7 @@ Deno.test("a variable that cannot be honored stops the start and is named", () =
     ],
     [{ NODE_ROLE: "both" }, /NODE_ROLE expected combined/],
     [
-      { KAFKA_CREATE_TOPICS: "a:1" },
+      { KAFKA_CREATE_TOPICS: "a:x:1" },
       /KAFKA_CREATE_TOPICS expected NAME:PARTITIONS:REPLICAS/,
     ],
   ];
@@ -807,4 +807,10 @@ Deno.test("a recreated container warns of its predecessor's directory", () => {
     /does not serve the data in .kafka.kafka-logs-old\. .*KAFKA_LOG_DIRS/,
   );
   deepStrictEqual(missedDataWarnings(files, "/kafka/kafka-logs-old"), []);
+});
+
+Deno.test("a topic without its counts is skipped with a warning", () => {
+  const { topics, remarks } = setup({ KAFKA_CREATE_TOPICS: "a,b:1,c:1:1" });
+  deepStrictEqual(topics.map(({ name }) => name), ["c"]);
+  match(remarks.join(), /"a" is not created.*"b:1" is not created/);
 });

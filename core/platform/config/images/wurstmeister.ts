@@ -53,7 +53,16 @@ export function readTopics(
   const list = [...variables.take(source) ?? ""]
     .map((letter) => separators.includes(letter) ? "\n" : letter).join("");
   // Compose's list syntax keeps the quotes in the value, and the image's shell drops them.
-  return itemsOf(list.replaceAll(/["']/g, ""), "\n").map((item) => {
+  return itemsOf(list.replaceAll(/["']/g, ""), "\n").flatMap((item) => {
+    // In the image, the creation fails in the background, and the broker runs.
+    if (/^[\w.-]+(:\d+)?$/.test(item)) {
+      variables.remarks.push(
+        `${source}: ${
+          JSON.stringify(item)
+        } is not created, because it lacks a count; write NAME:PARTITIONS:REPLICAS`,
+      );
+      return [];
+    }
     const [, name, partitions, replicas, policy] =
       /^([\w.-]+):([1-9]\d{0,8}):([1-9]\d{0,3})(?::([a-z,]*))?$/.exec(item) ??
         [];
