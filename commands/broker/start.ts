@@ -440,7 +440,7 @@ async function runBroker(
   for (const url of broker.broker.features.get(BrokerSchemas).urls) {
     note(`schema registry on ${url}`, STATUS);
   }
-  if (context.isKafkaScript || container?.isImage) {
+  if (context.scriptPath || container?.isImage) {
     await printReadyPhrases(
       context,
       config["log.format"],

@@ -339,6 +339,10 @@ Deno.test("servers start as daemons, and the stop scripts end only those", async
       Deno.readTextFileSync(`${directory}/kafkaServer.out`),
       /^\[KafkaServer id=7\] started \(kafka.server.KafkaServer\).* Kafka Server started/m,
     );
+    match(
+      Deno.readTextFileSync(`${directory}/server.log`),
+      /Kafka Server started/,
+    );
     match((await kq(`zkServer.sh status ${zoo}`)).out, /^Mode: standalone$/m);
     deepEqual(await kq("kafka-server-stop.sh --node-id=8"), {
       code: 1,
@@ -356,3 +360,15 @@ Deno.test("servers start as daemons, and the stop scripts end only those", async
     equal(stopped.out, "Stopping zookeeper ... STOPPED\n");
   }
 });
+
+Deno.test("kafka-topics.sh ignores a stray word only if it changes nothing", () =>
+  withBrokers(1, async (world) => {
+    await world.createTopic("t", [1]);
+    equal(
+      (await script(world, "kafka-topics.sh --delete --topic t u")).code,
+      1,
+    );
+    const { out, err } = await script(world, "kafka-topics.sh --describe u");
+    match(out, /^Topic: t\t/);
+    match(err, /ignoring the unexpected argument "u"/);
+  }));

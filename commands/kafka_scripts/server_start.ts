@@ -27,7 +27,7 @@ export default command({
     if (flags.daemon) {
       const daemon = startDaemon(
         context,
-        ["kafka-server-start.sh", ...words],
+        [context.scriptPath ?? "kafka-server-start.sh", ...words],
         "kafkaServer.out",
       );
       return context.note(

@@ -237,10 +237,21 @@ const ACTIONS = {
 } satisfies Record<string, Action>;
 
 export default command({
-  args: [],
+  args: [{
+    name: "WORD",
+    doc: "Ignored with --list and --describe, as in Kafka",
+    optional: true,
+    many: true,
+  }],
   flags: FLAGS,
   examples: ["kq kafka-topics.sh --bootstrap-server localhost:9092 --list"],
-  run(context, { flags }) {
+  run(context, { flags, args }) {
+    for (const word of args) {
+      const text = `unexpected argument ${JSON.stringify(word)}`;
+      // Kafka ignores it for a change too, which then does less than was meant.
+      if (!flags.list && !flags.describe) throw new UsageError(text);
+      context.note(`warning: ignoring the ${text}; name a topic with --topic`);
+    }
     const action = ACTIONS[actionOfFlags(context, flags, ACTION_FLAGS)];
     const isLegacy = flags.zookeeper !== undefined && !flags.list &&
       !flags.create && wantsLegacyOutput(context);

@@ -19,7 +19,7 @@ export default command({
     }
     const daemon = startDaemon(
       context,
-      ["zookeeper-server-start.sh", path],
+      [context.scriptPath ?? "zookeeper-server-start.sh", path],
       "zookeeper.out",
     );
     context.note(

@@ -35,8 +35,8 @@ export interface CommandContext {
    * @throws {ExitError} After `incomplete`, unless the command was given `--allow-partial`.
    */
   stopIfIncomplete(): void;
-  /** True under the name of one of Kafka's or ZooKeeper's scripts. */
-  readonly isKafkaScript?: boolean;
+  /** Set under the name of one of Kafka's or ZooKeeper's scripts: that name or path, as it was called. */
+  readonly scriptPath?: string;
   /** True if the user accepts a result without what ACLs hide. */
   readonly allowsHidden?: boolean;
   /** Aborted by the first Ctrl-C, SIGTERM or SIGHUP, for commands that `finishesItself`. */

@@ -24,7 +24,7 @@ export interface World {
   readonly process: Process;
   readonly table: CommandTable;
   readonly onUndo?: CommandContext["onUndo"];
-  readonly isKafkaScript?: boolean;
+  readonly scriptPath?: string;
   /** True if the caller reports the error that ends the command. */
   readonly throwsErrors?: boolean;
 }
@@ -245,7 +245,7 @@ async function runCommand(
       process.env("KQ_ALLOW_HIDDEN") === "1" || entry.name.endsWith(".sh"),
     confirm: (question) => confirm(process, question),
     onUndo,
-    isKafkaScript: world.isKafkaScript,
+    scriptPath: world.scriptPath,
   };
   try {
     const code = await command.run(context, { flags, args, argv }) ??

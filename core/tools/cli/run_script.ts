@@ -69,7 +69,7 @@ export async function runScript(
     );
   const code = await run([name, ...args], {
     ...world,
-    isKafkaScript: true,
+    scriptPath: word,
     table: [...scripts, ...world.table],
   });
   return code === ExitCode.DONE || code > 128 ? code : ExitCode.FAILED;

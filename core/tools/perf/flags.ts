@@ -61,7 +61,7 @@ export async function perfConfig(
   const X = [...flags.X, ...items];
   return await clientConfig(context, {
     ...flags,
-    X: context.isKafkaScript ? X.filter(isKnown) : X,
+    X: context.scriptPath ? X.filter(isKnown) : X,
   });
 
   /** Kafka's tools ignore the other settings. */
