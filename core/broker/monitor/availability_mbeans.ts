@@ -47,6 +47,8 @@ export function availabilityRows(broker: Broker): MbeanRow[] {
       },
       long: { ClockSkewMs: () => broker.heartbeats.clockSkewMs },
       int: {
+        LostHeartbeatCount: () =>
+          sumOf(broker.heartbeats.links.losses, ({ count }) => count),
         DemotedBrokerCount: () => broker.cluster.demoted.size,
         UnloadedOffsetsPartitionCount: () =>
           sumOf(broker.groups.shards(), ({ isActive }) => Number(!isActive)),

@@ -441,7 +441,10 @@ export class PeerHeartbeats {
     peer: Peer,
     overdue: Heartbeat,
   ): Promise<void> {
-    if (peer.isSpareInFlight || overdue.isOvertaken) return;
+    // The first heartbeat also waits for its connection, and for the broker's start.
+    if (!peer.hasResponded || peer.isSpareInFlight || overdue.isOvertaken) {
+      return;
+    }
     const { clock, sparePeers } = this.#options;
     const { padding } = overdue;
     for (let count = 0; count < OVERTAKING_COUNT; count++) {

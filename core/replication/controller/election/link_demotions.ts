@@ -55,9 +55,9 @@ export class LinkDemotions {
     for (const [id, { peers, isLossy }] of this.#demoted) {
       if (before.has(id)) continue;
       this.#logger(
-        `Demoted broker ${id}, because its link to ${brokerList(peers)} ${
+        `Demoted broker ${id}, because its network to ${brokerList(peers)} ${
           isLossy ? "loses packets" : "is cut"
-        }; other brokers lead until the link has worked for a minute. Check the network and the firewall`,
+        }; other brokers lead until it has worked for a minute. Check the network and the firewall`,
         WARN,
       );
     }
@@ -125,13 +125,14 @@ function decideDemoted(
     link.every((id) => image.brokers.has(id))
   );
   const links = faults.map(({ link }) => link);
+  const hasLosses = faults.some(({ kind }) => kind === "lossy");
   const maintenance = brokersInMaintenance(image);
   const ids = coverLinks(
     links,
     (a, b) =>
       Number(maintenance.has(b)) - Number(maintenance.has(a)) ||
       Number(before.has(b)) - Number(before.has(a)) ||
-      state.lossCountOf(b) - state.lossCountOf(a),
+      (hasLosses ? state.lossCountOf(b) - state.lossCountOf(a) : 0),
   );
   return new Map(ids.map((id) => [id, {
     peers: otherEnds(links, id),
