@@ -3,15 +3,33 @@
 import { asError } from "../../../core/client/client_error.ts";
 import { runRemedy } from "../../../core/testing/scenarios/remedies/remedy.ts";
 import { REMEDIES } from "../../../core/testing/scenarios/remedies/table.ts";
+import { canRun } from "../../../core/testing/fakes/disk_shim.ts";
+import {
+  enterOwnNetwork,
+  OwnNetwork,
+} from "../../harness/environment/own_network.ts";
+import { NamespaceNetwork } from "./namespace_network.ts";
 import { ProcessMachines } from "./process_machines.ts";
 
 const pattern = new RegExp(Deno.args[0] ?? "");
 const rows = REMEDIES.filter(({ name, runsOn }) =>
   runsOn !== undefined && pattern.test(name)
 );
+if (
+  rows.some(({ needsNetwork }) => needsNetwork) && canRun("nft", "--version")
+) await enterOwnNetwork(Deno.args);
+const namespaces = await OwnNetwork.make(3);
 let failedCount = 0;
+let skippedCount = 0;
 for (const row of rows) {
-  await using machines = new ProcessMachines();
+  if (row.needsNetwork && namespaces === null) {
+    skippedCount++;
+    console.log(`skip ${row.name}: needs network namespaces, ip, tc and nft`);
+    continue;
+  }
+  await using machines = new ProcessMachines(
+    row.needsNetwork ? new NamespaceNetwork(namespaces!) : undefined,
+  );
   try {
     await runRemedy(row, machines);
     console.log(`ok   ${row.name}`);
@@ -21,6 +39,8 @@ for (const row of rows) {
   }
 }
 console.log(
-  `${rows.length - failedCount} passed, ${failedCount} failed, 0 skipped`,
+  `${
+    rows.length - failedCount - skippedCount
+  } passed, ${failedCount} failed, ${skippedCount} skipped`,
 );
 Deno.exit(failedCount === 0 && rows.length > 0 ? 0 : 1);

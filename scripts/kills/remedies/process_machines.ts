@@ -1,5 +1,5 @@
 // The nodes of a site as processes on loopback, each with a tmpfs as its disk. It needs a mount
-// namespace of its own.
+// namespace of its own. For network faults, each node runs in a network namespace instead.
 
 import { fileURLToPath } from "node:url";
 import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
@@ -11,7 +11,9 @@ import type {
   Server,
 } from "../../../core/testing/scenarios/remedies/machines.ts";
 import { run } from "../../harness/environment/own_network.ts";
-import { kqCommand, KqProcess } from "../../harness/kq_process.ts";
+import { kqCommand } from "../../harness/kq_process.ts";
+import { ManagedProcess } from "../../harness/process.ts";
+import type { NamespaceNetwork } from "./namespace_network.ts";
 
 const RUNBOOKS = fileURLToPath(
   new URL("../../../examples/runbooks", import.meta.url),
@@ -22,10 +24,12 @@ const PORTS = [1, 2, 3, 4].map(() => freePorts(3));
 export class ProcessMachines implements Machines {
   readonly host: Host = denoHost();
   readonly folder: string = Deno.makeTempDirSync({ prefix: "kq-remedy-" });
+  readonly network?: NamespaceNetwork;
   readonly #folders = new Map<number, string>();
   #startCount = 0;
 
-  constructor() {
+  constructor(network?: NamespaceNetwork) {
+    this.network = network;
     const kq = kqCommand().map((word) => `"${word}"`).join(" ");
     Deno.mkdirSync(`${this.folder}/bin`);
     Deno.writeTextFileSync(
@@ -36,11 +40,19 @@ export class ProcessMachines implements Machines {
   }
 
   address(id: number): string {
-    return `localhost:${PORTS[id - 1]}`;
+    const host = this.network?.namespaces.hostOf(id) ?? "localhost";
+    return `${host}:${PORTS[id - 1]}`;
   }
 
   async install(id: number, folder: string): Promise<void> {
     this.#folders.set(id, folder);
+    if (this.network !== undefined) {
+      const text = Deno.readTextFileSync(this.configPath(id));
+      Deno.writeTextFileSync(
+        this.configPath(id),
+        text.replace(/^log\.dirs=.*/m, () => `log.dirs=${this.dataPath(id)}`),
+      );
+    }
     Deno.mkdirSync(this.dataPath(id), { recursive: true });
     await run(
       "mount",
@@ -67,7 +79,11 @@ export class ProcessMachines implements Machines {
 
   start(id: number, words: readonly string[]): Server {
     const log = `${this.folder}/${id}-${this.#startCount++}.log`;
-    const process = new KqProcess(words, { out: `${log}.out`, err: log });
+    const process = new ManagedProcess([
+      ...this.network?.namespaces.within(id) ?? [],
+      ...kqCommand(),
+      ...words,
+    ], { out: `${log}.out`, err: log });
     return {
       output: () => Deno.readTextFileSync(log),
       stop: () => process.end("SIGTERM"),
@@ -104,6 +120,7 @@ export class ProcessMachines implements Machines {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.network?.heal();
     for (const id of this.#folders.keys()) {
       await run("umount", "--lazy", this.dataPath(id));
     }

@@ -12,7 +12,19 @@ export interface Server {
   readonly kill: () => Promise<unknown>;
 }
 
+/** Faults of the network between the nodes. */
+export interface Network {
+  /** Drops all packets between two nodes. */
+  cutLink(a: number, b: number): void | Promise<void>;
+  /** Drops a fraction of the packets between a node and the other nodes. */
+  losePackets(id: number, fraction: number): void | Promise<void>;
+  /** Drops the packets of connections that were idle for this long. */
+  forgetIdleConnections(idleMs: number): void | Promise<void>;
+  heal(): void | Promise<void>;
+}
+
 export interface Machines {
+  readonly network?: Network;
   /** The operator's machine, and the working directory there. */
   readonly host: Host;
   readonly folder: string;

@@ -15,6 +15,10 @@ export interface Remedy {
   readonly findings?: readonly string[];
   /** Only on the simulator if omitted. */
   readonly runsOn?: "processes" | "both";
+  /** On real processes, each node then runs in a network namespace. */
+  readonly needsNetwork?: boolean;
+  /** One of many similar rows. The test suite runs a sample of them. */
+  readonly isSweep?: boolean;
   /** For an incident that only brokers with a coordinator ensemble can have. */
   readonly hasEnsemble?: boolean;
   /**
@@ -48,7 +52,8 @@ export async function runRemedy(
       );
     }
     await operator.untilSymptomsAreGone();
-    await site.checkService();
+    await site.checkNewTopic();
+    await site.checkRollingRestart();
     return operator.followed;
   } catch (cause) {
     const logs = [...site.brokers].map(([id, server]) =>

@@ -7,8 +7,9 @@ import type { Host } from "../../../platform/host/host.ts";
 import { run } from "../../../tools/cli/run.ts";
 import { FakeProcess } from "../../fakes/fake_process.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";
-import type { Machines, Server } from "./machines.ts";
+import type { Machines, Network, Server } from "./machines.ts";
 
+const NODE_IDS: readonly number[] = [1, 2, 3, 4];
 const CONFIG_FOLDER = "/etc/kq";
 
 /** Each connection would otherwise hash its SCRAM password again, which doubles a row's CPU time. */
@@ -34,7 +35,7 @@ export class SimMachines implements Machines {
       network: { splitProbability: 0 },
     });
     const { loop, net } = this.operator;
-    this.#nodes = [1, 2, 3, 4].map((id) =>
+    this.#nodes = NODE_IDS.map((id) =>
       simHost(seed * 100 + id, {
         name: this.address(id),
         loop,
@@ -46,6 +47,20 @@ export class SimMachines implements Machines {
 
   get host(): Host {
     return this.operator.host;
+  }
+
+  get network(): Network {
+    const { net } = this.operator;
+    return {
+      cutLink: (a, b) => net.partition(this.address(a), this.address(b)),
+      losePackets: (id, fraction) => {
+        for (const other of NODE_IDS) {
+          net.losePackets(this.address(id), this.address(other), fraction);
+        }
+      },
+      forgetIdleConnections: (idleMs) => net.forgetIdleConnections(idleMs),
+      heal: () => net.heal(),
+    };
   }
 
   node(id: number): SimHost {

@@ -12,7 +12,7 @@ import {
   type CommandResult,
   runCommand,
 } from "../../fixtures/command_world.ts";
-import type { Machines, Server } from "./machines.ts";
+import type { Machines, Network, Server } from "./machines.ts";
 import { SimMachines } from "./sim_machines.ts";
 import { folderOf } from "../../../platform/host/paths.ts";
 
@@ -45,6 +45,11 @@ export class Site {
   get sim(): SimMachines {
     ok(this.machines instanceof SimMachines, "This row needs the simulator");
     return this.machines;
+  }
+
+  get network(): Network {
+    ok(this.machines.network, "This row needs a network of its own");
+    return this.machines.network;
   }
 
   /** A path in the operator's working directory. */
@@ -245,14 +250,18 @@ export class Site {
     return `--command-config ${path}`;
   }
 
-  /** What must hold after every remedy. */
-  async checkService(): Promise<void> {
+  /** After every remedy, a new topic must accept writes. */
+  async checkNewTopic(): Promise<void> {
     await this.untilHealthy();
     await this.kq(
       "topic create afterwards --partitions 3 --replication-factor 3",
     );
     await this.produce("afterwards");
     await this.untilHealthy();
+  }
+
+  /** After every remedy, a rolling restart must complete, and keep the acknowledged records. */
+  async checkRollingRestart(): Promise<void> {
     const order = await this.kq("cluster restart-order -o name");
     for (const id of order.trim().split("\n")) {
       await this.restart(Number(id));

@@ -7,12 +7,14 @@ import { clientRemedies } from "./rows/clients.ts";
 import { dataRemedies } from "./rows/data.ts";
 import { diskRemedies } from "./rows/disks.ts";
 import { findingRemedies } from "./rows/findings.ts";
+import { networkRemedies } from "./rows/network.ts";
 import { nodeRemedies } from "./rows/nodes.ts";
 import { runbookRemedies } from "./rows/runbooks.ts";
 
 export const REMEDIES: readonly Remedy[] = [
   ...diskRemedies,
   ...nodeRemedies,
+  ...networkRemedies,
   ...dataRemedies,
   ...clientRemedies,
   ...findingRemedies,

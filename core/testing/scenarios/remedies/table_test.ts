@@ -3,6 +3,7 @@
 
 import { deepEqual } from "node:assert/strict";
 import { loadLazyModules } from "../../lazy_modules.ts";
+import { caseStride } from "../../thoroughness.ts";
 import { runRemedy } from "./remedy.ts";
 import { cachePasswordHashes, SimMachines } from "./sim_machines.ts";
 import { commandsOf } from "./sources.ts";
@@ -10,7 +11,12 @@ import { REMEDIES } from "./table.ts";
 
 await loadLazyModules();
 
-const simulated = REMEDIES.filter(({ runsOn }) => runsOn !== "processes");
+const sample = REMEDIES.filter(({ isSweep }) => isSweep).filter((_, index) =>
+  index % caseStride(20) === caseStride(20) - 1
+);
+const simulated = REMEDIES.filter((row) =>
+  row.runsOn !== "processes" && (!row.isSweep || sample.includes(row))
+);
 
 for (
   const [title, rows] of Map.groupBy(
