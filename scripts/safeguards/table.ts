@@ -331,7 +331,10 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     file: "replication/replicas/leader/high_watermark.ts",
     expression: "!hasLeftIsr",
     without: "true",
-    caughtBy: { testFile: HALF_BROKEN_TEST, test: "registers again" },
+    caughtBy: {
+      testFile: "replication/replicas/leader/leader_state_test.ts",
+      test: "has left the ISR",
+    },
   },
   "step-aside": {
     file: "replication/replicas/replica_disk.ts",

@@ -201,6 +201,7 @@ Deno.test("a follower that has left the ISR holds no write back, and rejoins und
   fetched(leaderState, 3, 5);
   leaderState.update({ ...STATE, partitionEpoch: 11, isr: [1] }, 0);
   leaderState.growing(5, () => 0);
+  strictEqual(leaderState.highWatermark(50, 1, RULES), 50);
   // It is never at the log end offset when it fetches.
   const highWatermarks = [[5, 100], [60, 110], [110, 120]].map(
     ([endOffset, leaderEnd]) => {
