@@ -66,6 +66,7 @@ finds(
   "a follower keeps what it should take back",
   () => ({ store: (store) => void (store.truncateTo = async () => {}) }),
   /another tree|after|not had|has diverged/,
+  21,
 );
 
 finds(
@@ -78,6 +79,7 @@ finds(
   "a leader that was held up ends sessions at once",
   () => ({ host: (host) => ({ ...host, clock: impatientClock(host.clock) }) }),
   /'s session .* ends at .* calm/,
+  13,
 );
 
 finds(
@@ -100,6 +102,7 @@ finds(
   "a connection stays open after its session has moved",
   () => ({ serving: keepMovedConnections }),
   /session .* cannot write/,
+  96,
 );
 
 finds(
