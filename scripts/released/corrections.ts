@@ -238,6 +238,18 @@ export const wrongResults: readonly WrongResult[] = [
     wrongResult: "an import of an unchanged offset deleted its metadata",
     calls: /^kq offset list g -o csv$/,
   },
+  {
+    releases: ["v0.13.0"],
+    wrongResult:
+      "topic purge exited with 0 and kept acknowledged records above the high watermark, as after a failover",
+    calls: /^kq topic purge unreplicated --all/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult:
+      "topic purge ignored --before beside an offset file, and deleted more than it allowed",
+    calls: /^kq topic purge --offset-json-file offsets\.json --before 1/,
+  },
 ];
 
 /** Whether the result that a release gave for this call is known to be wrong. */
