@@ -94,7 +94,7 @@ export async function warnOfRetention(
     note(
       `warning: cannot estimate the space that this change frees: ${lines.message}`,
     );
-  } else for (const line of lines) note(line);
+  } else for (const line of lines) if (line !== null) note(line);
   return costs.length > 0;
 }
 

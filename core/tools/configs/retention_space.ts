@@ -15,6 +15,7 @@ import {
 } from "../topics/freed_space.ts";
 import { limitsText, type RetentionChange } from "./retention_changes.ts";
 
+const NOTABLE_BYTES = 64 * KIB;
 /** The values that may be suggested, in ascending order. */
 const ROUND_LIMITS = {
   retentionMs: [
@@ -81,12 +82,12 @@ export function startOffsetsOf(
   );
 }
 
-/** One line about the space that a change frees. @param replicas Those of its topic. */
+/** One line about the space that a change frees, unless that is a little. @param replicas Those of its topic. */
 export async function describeRetentionSpace(
   admin: Admin,
   change: RetentionChange,
   replicas: readonly ReplicaEstimate[],
-): Promise<string> {
+): Promise<string | null> {
   const text = `${change.topic}: ${limitsText(change)} frees ${
     freedText(replicas)
   }`;
@@ -101,7 +102,11 @@ export async function describeRetentionSpace(
       : full.filter((id) =>
         freedBytesOf(found.filter(({ brokerId }) => brokerId === id)) > 0
       ).length;
-  if (reliefOf(known) === Math.max(1, full.length)) return text;
+  if (reliefOf(known) === Math.max(1, full.length)) {
+    return full.length === 0 && freedBytesOf(known) < NOTABLE_BYTES
+      ? null
+      : text;
+  }
 
   const key = change.retentionMs === null ? "retentionBytes" : "retentionMs";
   const limits = ROUND_LIMITS[key].filter((limit) => limit < change.after[key]);
