@@ -17,7 +17,7 @@ import { UnavailableError } from "../harness/unavailable.ts";
 const REJECTED: readonly (readonly [command: RegExp, reason: RegExp])[] = [
   [/^kq compact /, /does not|cannot/],
   [
-    /^kq (topic alter .* --replication-factor|reassign status|broker drain)/,
+    /^kq (topic alter .* --replication-factor|reassign status|broker remove)/,
     /this user is not authorized/,
   ],
 ];

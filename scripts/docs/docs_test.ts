@@ -25,7 +25,7 @@ const pages = new Map([
 /** A question, the word that its asker would search for, and a part of the answer. */
 const QUESTIONS = [
   ["How do I restart without downtime?", "rolling restart", "restart-order"],
-  ["How do I remove a broker?", "decommission", "kq broker drain"],
+  ["How do I remove a broker?", "decommission", "kq broker remove"],
   ["How do I add replicas?", "replication factor", "--replication-factor 3"],
   ["How much RAM does a broker need?", "memory", "page cache"],
   ["What if a disk fills up?", "full disk", "log.dirs.min.free.bytes"],

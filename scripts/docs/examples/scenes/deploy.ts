@@ -4,6 +4,5 @@ import { startNodes } from "../setups.ts";
 import type { Shell } from "../shell.ts";
 
 export async function scene(shell: Shell): Promise<void> {
-  await startNodes(shell, 4);
-  await shell.run("kq topic create orders --partitions 4");
+  await startNodes(shell, 3);
 }

@@ -230,7 +230,7 @@ export const diskRemedies: readonly Remedy[] = [
     name: "a disk has failed",
     sections: [
       "disaster-recovery.md#Replace a disk",
-      "deploy.md#Replace a node",
+      "nodes.md#Replace a node",
     ],
     run: async (site, operator) => {
       const { disk } = site.sim.node(2);

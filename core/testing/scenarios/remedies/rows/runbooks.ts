@@ -45,7 +45,7 @@ export const runbookRemedies: readonly Remedy[] = [
     await site.kill(3);
     site.brokers.delete(3);
     await operator.follows("replace-broker.sh 3 4 --throttle 30MB/s");
-  }, "deploy.md"),
+  }, "nodes.md"),
   runbook("replay.sh", async (site, operator) => {
     await site.kq("consume orders --group billing --until-end");
     await operator.follows("replay.sh billing orders 2024-05-01T12:00Z");
@@ -88,7 +88,7 @@ export const runbookRemedies: readonly Remedy[] = [
     };
     await Promise.all([operator.follows(/^rolling-restart.sh .*/m), serve()]);
     deepEqual(restarted.sort(), THREE);
-  }, "operations.md"),
+  }, "nodes.md"),
   runbook("rotate-credentials.sh", async (site, operator) => {
     const user = await site.createUser("billing");
     const [FILE, settings] = [
