@@ -164,14 +164,14 @@ function startingAt(log: TrimView, offset: number): TrimView {
   };
 }
 
-/** The smallest purge up to the high watermark that frees a part of the first segment. */
+/** The smallest purge that frees a part of the first segment. It ignores the high watermark, which is stale on a full follower. */
 function smallestPurge(
   log: TrimView,
   copyMaxBytes: number,
 ): Pick<Trim, "offset" | "deletedBytes"> | null {
-  const { segments, logStartOffset, highWatermark } = log;
+  const { segments, logStartOffset } = log;
   const endOffset = segments.endOffset(0, log.logEndOffset);
-  const count = Math.min(endOffset, highWatermark) - logStartOffset + 1;
+  const count = endOffset - logStartOffset + 1;
   const delta = findFirstIndex(count, (delta) => {
     const trim = trimAt(log, logStartOffset + delta);
     return trim !== null &&
@@ -181,7 +181,7 @@ function smallestPurge(
       );
   });
   if (delta < count) return trimAt(log, logStartOffset + delta);
-  return segments.count > 1 && endOffset <= highWatermark
+  return segments.count > 1
     ? { offset: endOffset, deletedBytes: segments.first.sizeBytes }
     : null;
 }

@@ -83,6 +83,14 @@ for (const [name, freeBytes, offset, baseOffset, nextOffset] of PURGES) {
     }));
 }
 
+Deno.test("a follower with a stale high watermark still names the purge that frees space", () =>
+  withLog(100 * KIB, (log, { host }) => {
+    log.highWatermark = 60;
+    const plan = log.trimmer.plan({ beforeOffset: 50 }, host.clock.wallMs());
+    equal(estimateDeletions([plan])[0].nextOffset, 98);
+    return Promise.resolve();
+  }));
+
 const RETENTIONS = [
   ["by time", MIB, { "retention.ms": 21 * MINUTE_MS }, 80],
   ["by size", MIB, { "retention.bytes": 90 * KIB }, 90],
