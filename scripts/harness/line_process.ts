@@ -61,7 +61,7 @@ export class LineProcess {
   }
 }
 
-async function* readLines(
+export async function* readLines(
   stream: ReadableStream<Uint8Array>,
 ): AsyncGenerator<string> {
   const decoder = new TextDecoder();

@@ -6,6 +6,7 @@ import { kills, noWorkers, soak, soakRestarts } from "./kills.ts";
 import {
   docker,
   emulated,
+  kubernetes,
   packages,
   recovery,
   upgrades,
@@ -28,6 +29,7 @@ export const PARTS: Readonly<Record<string, readonly Check[]>> = {
   upgrades,
   packages,
   docker,
+  kubernetes,
   emulated,
   soak,
   soak_restarts: soakRestarts,

@@ -164,6 +164,26 @@ export const packages: readonly Check[] = [
   },
 ];
 
+export const kubernetes: readonly Check[] = [
+  {
+    name: "the chart on a Kubernetes control plane",
+    short: ["scripts/packaging/kubernetes/run upgrade forbidden-changes", 20],
+    long: ["scripts/packaging/kubernetes/run", 90],
+    needs: ["root", "Linux x86-64", "micromamba", "the git history"],
+    cores: 1,
+    printsCounts: true,
+    readsAllFiles: true,
+  },
+  {
+    name: "the chart on the oldest Kubernetes that it accepts",
+    long: ["scripts/packaging/kubernetes/run --kubernetes 1.25.3", 90],
+    needs: ["root", "Linux x86-64", "micromamba", "the git history"],
+    cores: 1,
+    printsCounts: true,
+    readsAllFiles: true,
+  },
+];
+
 export const emulated: readonly Check[] = [
   {
     name: "arm64, Docker, the chart and a power cut under qemu",

@@ -10,7 +10,6 @@ import { matches, type Step, stepsOf } from "./steps.ts";
 /** Lines, and the script that runs the same command with its own arguments. */
 export const ELSEWHERE: readonly (readonly [RegExp, string])[] = [
   [/^(npm install|sudo |kq run )/, "scripts/packaging/installed"],
-  [/^(kubectl |helm install)/, "scripts/packaging/trials/kubernetes.sh"],
   // Apache Kafka's jars come without its scripts, so this starts and signals their class.
   [/^bin\/kafka-server-/, "scripts/checks/kraft-round-trip"],
   [/^docker /, "scripts/packaging/trials/docker.sh"],

@@ -42,6 +42,8 @@ interface ImageProcess {
 /** The containers' gateway, in the network namespace of the calling process. */
 export const HOST_ADDRESS = "10.99.0.1";
 export const BRIDGE = "bridge0";
+/** Otherwise the address changes as containers come and go. */
+const BRIDGE_MAC = "02:00:00:00:00:01";
 
 /** What root may do in a container: a subset of Docker's default capabilities. */
 const CAPABILITIES =
@@ -76,6 +78,11 @@ export class Container {
       JSON.parse(Deno.readTextFileSync(`${bundle}/config.json`)).process;
   }
 
+  /** The bridge's end of the container's link. */
+  get device(): string {
+    return this.#namespace;
+  }
+
   get log(): string {
     return Deno.readTextFileSync(`${this.#folder}/log`);
   }
@@ -86,7 +93,7 @@ export class Container {
       `mkdir -p "$1/upper" "$1/work" "$1/root"; touch "$1/log"
       mount -t overlay overlay -o "lowerdir=$2/rootfs,upperdir=$1/upper,workdir=$1/work" "$1/root"
       for name in null urandom; do touch "$1/root/dev/$name"; mount --bind "/dev/$name" "$1/root/dev/$name"; done
-      ln -s /proc/self/fd "$1/root/dev/fd"
+      ln -s /proc/self/fd "$1/root/dev/fd"; ln -s fd/0 "$1/root/dev/stdin"
       ip netns add "$3"
       ip link add name "$3" master ${BRIDGE} up type veth peer name eth0 netns "$3"
       printf 'link set lo up\\nlink set eth0 up\\naddress add %s/24 dev eth0\\nroute add default via ${HOST_ADDRESS}\\n' "$4" | ip -n "$3" -batch -`,
@@ -133,28 +140,28 @@ export class Container {
         ],
       ],
       stdin: "null",
+      stderr: "piped",
     }).spawn();
+    // Errors of the setup, and unshare's complaint after a SIGKILL.
+    this.#process.stderr.pipeTo(
+      Deno.openSync(`${this.#folder}/log`, { append: true }).writable,
+    );
     this.#process.unref();
     this.#process.status.then(({ code }) => this.exitCode = code);
   }
 
+  /** The command line that runs `words` in the running container. */
+  inside(words: readonly string[]): string[] {
+    return [
+      ...["nsenter", "--mount", "--uts", "--net", "--pid"],
+      ...["--target", this.#firstPid(), ...this.#asUser(words)],
+    ];
+  }
+
   /** Like `docker exec`. @throws With the output, if the command fails. */
   async exec(...words: string[]): Promise<string> {
-    const enter = [
-      "--mount",
-      "--uts",
-      "--net",
-      "--pid",
-      "--target",
-      this.#firstPid(),
-    ];
     const { success, stdout, stderr } = await new Deno.Command("timeout", {
-      args: [
-        `${TIMEOUT_MS / 1000}`,
-        "nsenter",
-        ...enter,
-        ...this.#asUser(words),
-      ],
+      args: [`${TIMEOUT_MS / 1000}`, ...this.inside(words)],
     }).output();
     const [output, errors] = [stdout, stderr].map((bytes) =>
       new TextDecoder().decode(bytes).trim()
@@ -167,8 +174,28 @@ export class Container {
 
   /** Sends SIGTERM. @returns The exit code. */
   async stop(): Promise<number> {
-    Deno.kill(Number(this.#firstPid()), "SIGTERM");
+    this.signal("SIGTERM");
     return await this.exited();
+  }
+
+  /** @returns False if the container's first process does not run yet, or has exited. */
+  signal(signal: Deno.Signal): boolean {
+    try {
+      const pid = Number(this.#firstPid());
+      if (pid > 0) Deno.kill(pid, signal);
+      return pid > 0;
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return false;
+      throw error;
+    }
+  }
+
+  /** Deletes a container that has exited, and frees its address. */
+  async remove(): Promise<void> {
+    await shell(
+      'ip link delete "$2"; ip netns delete "$2"; umount --lazy "$1/root"; rm -rf --one-file-system "$1"',
+      [this.#folder, this.#namespace],
+    );
   }
 
   async exited(): Promise<number> {
@@ -234,6 +261,20 @@ export class Container {
   }
 }
 
+/** Call it once per process. */
+export async function createBridge(): Promise<void> {
+  if (Deno.pid !== 1) {
+    throw new Error("expected to be process 1 of new namespaces");
+  }
+  await shell(
+    `mkdir -p /run/netns; mount -t tmpfs tmpfs /run/netns
+    ip link set lo up
+    ip link add name ${BRIDGE} address ${BRIDGE_MAC} up type bridge
+    ip address add ${HOST_ADDRESS}/24 dev ${BRIDGE}`,
+    [],
+  );
+}
+
 /**
  * Creates the network and the containers, without starting them. Call it once per process.
  *
@@ -246,16 +287,7 @@ export async function createContainers(
   specs: readonly ContainerSpec[],
   otherHosts = "",
 ): Promise<Container[]> {
-  if (Deno.pid !== 1) {
-    throw new Error("expected to be process 1 of new namespaces");
-  }
-  await shell(
-    `mkdir -p /run/netns; mount -t tmpfs tmpfs /run/netns
-    ip link set lo up
-    ip link add name ${BRIDGE} up type bridge
-    ip address add ${HOST_ADDRESS}/24 dev ${BRIDGE}`,
-    [],
-  );
+  await createBridge();
   const containers = specs.map((spec, index) =>
     new Container(spec, spec.bundle ?? bundle, work, index)
   );
@@ -286,6 +318,10 @@ export function pathInRoot(root: string, path: string): string {
   return root + done;
 }
 
-function shell(script: string, args: readonly string[]): Promise<string> {
+/** Runs a script with `sh -e`. */
+export function shell(
+  script: string,
+  args: readonly string[] = [],
+): Promise<string> {
   return run("sh", ["-ec", script, "sh", ...args]);
 }

@@ -13,7 +13,8 @@ export function forward(from: Endpoint, to: Endpoint): void {
   })();
 }
 
-async function relay(client: Deno.Conn, to: Endpoint): Promise<void> {
+/** Forwards one connection. */
+export async function relay(client: Deno.Conn, to: Endpoint): Promise<void> {
   const server = await Deno.connect(to).catch(() => null);
   if (server === null) return client.close();
   await Promise.allSettled([

@@ -47,7 +47,7 @@ names() { kubectl get "$1" -l "app.kubernetes.io/instance=$2" -o 'jsonpath={.ite
 # The manual's example, as written.
 ln -s "$root/deploy" deploy
 for file in tls.crt tls.key ca.crt node-password passwords; do echo example >"$file"; done
-grep -E '^(kubectl|helm) ' "$root/docs/operate/containers.md" >manual.sh
+grep -E '^(kubectl create|helm install) ' "$root/docs/operate/kubernetes.md" >manual.sh
 succeeds "the manual's installation with TLS and SCRAM" admitted sh -e manual.sh
 for volume in tls scram; do
   secret=$(kubectl get statefulset kq -o "jsonpath={.spec.template.spec.volumes[?(@.name=='$volume')].secret.secretName}")
