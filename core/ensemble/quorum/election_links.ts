@@ -35,6 +35,7 @@ import {
 } from "./quorum_login.ts";
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import { HostError } from "../../platform/host/host.ts";
+import { rejectedConnection } from "../../platform/base/events.ts";
 
 export interface ElectionLinksOptions extends QuorumLoginOptions {
   readonly selfId: number;
@@ -176,7 +177,7 @@ export class ElectionLinks {
       if (!this.#isWelcome(id, address)) {
         logger(
           `Refused ${io.peer} on the election port: ${notAdmittedText(id)}`,
-          WARN,
+          rejectedConnection(io.peer, notAdmittedText(id)),
         );
         io.close();
       } else if (id < selfId) {
@@ -192,7 +193,7 @@ export class ElectionLinks {
       const isClosed = error instanceof HostError && error.kind === "closed";
       logger(
         `Dropped ${io.peer} on the election port: ${reason}`,
-        isClosed ? INFO : WARN,
+        isClosed ? INFO : rejectedConnection(io.peer, reason),
       );
       io.close();
     } finally {

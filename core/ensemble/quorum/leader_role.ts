@@ -68,6 +68,7 @@ import {
 } from "./role.ts";
 import { admitServer } from "./quorum_login.ts";
 import { INFO, WARN } from "../../platform/base/logger.ts";
+import { rejectedConnection } from "../../platform/base/events.ts";
 
 /** How often the learners compare their trees with the leader's. */
 const COMPARE_INTERVAL_MS = 10_000;
@@ -245,7 +246,10 @@ export class LeaderRole implements Replica {
       admitServer(io, this.#options).then(
         (admitted) => this.#isEnded ? io.close() : this.#attend(admitted),
         ({ message }) =>
-          logger(`Refused ${io.peer} on the quorum port: ${message}`, WARN),
+          logger(
+            `Refused ${io.peer} on the quorum port: ${message}`,
+            rejectedConnection(io.peer, message),
+          ),
       ).catch((error) => this.stop(error));
     });
   }
@@ -262,7 +266,10 @@ export class LeaderRole implements Replica {
       const { serverId } = learner;
       const problem = problemOf(learner, info.type, configs, this.serverId);
       if (problem !== null) {
-        logger(`Refused ${stream.peer} on the quorum port: ${problem}`, WARN);
+        logger(
+          `Refused ${stream.peer} on the quorum port: ${problem}`,
+          rejectedConnection(stream.peer, problem),
+        );
         return;
       }
       const isFollower = info.type === PacketType.followerInfo;

@@ -6,7 +6,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Sessions".
 
 import { bytesEqual } from "../../platform/base/bytes.ts";
-import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
+import { INFO, type Logger } from "../../platform/base/logger.ts";
 import type { Address, Connection, Host } from "../../platform/host/host.ts";
 import { Turn } from "../../platform/host/turns.ts";
 import type { TlsListening } from "../../platform/host/tls/tls.ts";
@@ -372,12 +372,12 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     const { connectionsPerHostMax: hostMax, connectionsMax } = limits;
     const isTooMany = hostMax > 0 && count >= hostMax;
     if (isTooMany || isFull(this.#connections.size, connectionsMax)) {
+      const reason = isTooMany
+        ? `it has ${count} connections already (maxClientCnxns)`
+        : `${this.#connections.size} connections are open already`;
       logger(
-        `Refused ${io.peer}: ` +
-          (isTooMany
-            ? `it has ${count} connections already (maxClientCnxns)`
-            : `${this.#connections.size} connections are open already`),
-        WARN,
+        `Refused ${io.peer}: ${reason}`,
+        rejectedConnection(io.peer, reason),
       );
       this.counts.rejectedCount++;
       return io.close();

@@ -21,6 +21,7 @@ import { RmiError } from "./java_reader.ts";
 import { passwordFile } from "./password_file.ts";
 import { RemoteObjects } from "./remote_objects.ts";
 import { RmiConnection } from "./rmi_connection.ts";
+import { rejectedConnection } from "../../base/events.ts";
 
 const CONNECTIONS_MAX = 64;
 const THIS_MACHINE = /^(localhost|::1|127(\.\d+){3})$/;
@@ -133,7 +134,10 @@ class Clients {
       const reason = error instanceof RmiError
         ? `it sent ${error.message}`
         : error;
-      this.options.logger(`JMX: closed ${io.peer}: ${reason}`, WARN);
+      this.options.logger(
+        `JMX: closed ${io.peer}: ${reason}`,
+        rejectedConnection(io.peer, `JMX: ${reason}`),
+      );
     } finally {
       this.#drop(connection);
     }

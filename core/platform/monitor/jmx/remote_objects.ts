@@ -7,7 +7,7 @@
 // Source: Java Remote Method Invocation Specification; JMX Remote API, "RMI Connector".
 
 import { encodeHex } from "../../base/bytes.ts";
-import { type Logger, WARN } from "../../base/logger.ts";
+import type { Logger } from "../../base/logger.ts";
 import type { Host } from "../../host/host.ts";
 import type { MbeanTable } from "../mbean_table.ts";
 import * as java from "./java_classes.ts";
@@ -20,6 +20,7 @@ import {
   type RemoteCall,
   type RemoteMethod,
 } from "./remote_method.ts";
+import { rejectedConnection } from "../../base/events.ts";
 
 export const OBJECT_ID_BYTES = 22;
 
@@ -115,7 +116,10 @@ export class RemoteObjects {
       : isWhole
       ? "wrong user or password"
       : "it takes a user and a password";
-    logger(`JMX: refused ${call.peer}: ${reason}`, WARN);
+    logger(
+      `JMX: refused ${call.peer}: ${reason}`,
+      rejectedConnection(call.peer, `JMX: ${reason}`),
+    );
     await call.wait(REJECTION_MS);
     throw new JavaException(
       java.NOT_ALLOWED,
