@@ -370,7 +370,7 @@ async function print(
       await printRows(out, format, { ...tables[name], nameField });
     }
     for (const { group, lastRebalance: last } of groups) {
-      if (last === null || (asked.length > 0 && !flags.state)) continue;
+      if (last === null || asked.length > 0) continue;
       const text = escapeUnseen(
         `Last rebalance of ${group} at ${last.time}, ${causeWithClient(last)}`,
       );

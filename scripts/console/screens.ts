@@ -33,7 +33,7 @@ async function overview(tab: Tab, shop: Shop) {
 }
 
 async function events(tab: Tab, shop: Shop) {
-  await tab.sees("Latest cluster events", "broker-stoppedbroker 3");
+  await tab.sees("Latest cluster events", "the events of broker 3 are missing");
   await tab.page.locator('.mark[title*="broker-stopped (broker 3)"]').first()
     .waitFor();
   await tab.follow("Events");

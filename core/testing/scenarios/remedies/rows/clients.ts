@@ -196,11 +196,40 @@ export const clientRemedies: readonly Remedy[] = [
       }
       equal(memberIds.size, 30);
       match(
+        await operator.follows("kq cluster events --group billing"),
+        /rebalance .*flaky.*left/,
+      );
+      match(
         await operator.follows("kq client list --top"),
         /rebalances.*flaky/,
       );
       await operator.reads("kq group list", /billing +Stable/);
       await steady.stop();
+    },
+  },
+  {
+    name: "records are deleted before a group reads them",
+    findings: [
+      "event_checks.ts: kq group describe",
+      "event_checks.ts: kq cluster events",
+    ],
+    run: async (site, operator) => {
+      await site.kq("topic create visits -p 1");
+      await site.kq("produce visits", { stdin: "a\nb\nc\n" });
+      await site.kq("offset seek archive visits 0 --execute");
+      await site.kq("topic purge visits --all --yes");
+      const doctor = "kq doctor --only unread-records";
+      await operator.reads(doctor, /3 offsets were deleted/);
+      match(await operator.follows("kq group describe archive"), /deleted/);
+      const consumer = site.background(
+        "consume visits --group archive -X auto.offset.reset=earliest",
+      );
+      await operator.reads(doctor, /deleted 3 offsets/);
+      match(
+        await operator.follows("kq cluster events --group archive"),
+        /unread-deleted/,
+      );
+      await consumer.stop();
     },
   },
   {
