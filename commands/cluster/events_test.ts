@@ -7,7 +7,10 @@ import {
   match,
   ok,
 } from "node:assert/strict";
-import { describeRejection } from "../../core/broker/common/request_events.ts";
+import {
+  describeRejection,
+  noteRejectedAppend,
+} from "../../core/broker/common/request_events.ts";
 import type { EventRecord } from "../../core/broker/features/console/rows.ts";
 import { logEvent } from "../../core/platform/base/events.ts";
 import { sleep } from "../../core/platform/host/host.ts";
@@ -125,6 +128,22 @@ Deno.test("a user sees only the events of what they may describe", () =>
     );
     doesNotMatch(all, /hunter2|connection-rejected/);
   }));
+
+Deno.test("a request that fails for many partitions causes few events", () => {
+  const lines: string[] = [];
+  const request = {
+    broker: { logger: (line: string) => void lines.push(line) },
+    connection: { principal: "User:a", peerHost: "h" },
+    clientId: null,
+  };
+  for (let i = 0; i < 1000; i++) {
+    noteRejectedAppend(request, `t${i >> 2}`, {
+      errorCode: ErrorCode.CORRUPT_MESSAGE,
+      errorMessage: "",
+    });
+  }
+  deepStrictEqual([lines.length, new Set(lines).size], [20, 20]);
+});
 
 Deno.test("a rejection does not quote the record", () => {
   doesNotMatch(

@@ -7,6 +7,7 @@ import { errorByCode, ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import type { Failure } from "./error_response.ts";
 
+/** The context of one request. */
 interface Sender {
   readonly broker: { readonly logger: Logger };
   readonly connection: {
@@ -34,6 +35,18 @@ const SAFE_MESSAGES: ReadonlySet<number> = new Set([
   ErrorCode.RECORD_LIST_TOO_LARGE,
   ErrorCode.NOT_ENOUGH_REPLICAS,
 ]);
+
+const TOPICS_PER_REQUEST_MAX = 20;
+/** By request: the topics that have an event. */
+const reportedTopics = new WeakMap<Sender, Set<string>>();
+
+/** Whether to report a topic. A request can fail for thousands of partitions, and must stay cheap. */
+function takeReport(sender: Sender, topic: string): boolean {
+  const topics = reportedTopics.get(sender) ?? new Set<string>();
+  if (topics.has(topic) || topics.size >= TOPICS_PER_REQUEST_MAX) return false;
+  reportedTopics.set(sender, topics.add(topic));
+  return true;
+}
 
 export function eventClient(
   { connection, clientId }: Omit<Sender, "broker">,
@@ -63,7 +76,7 @@ export function noteRejectedAppend(
   topic: string,
   failure: Failure,
 ): void {
-  if (UNREPORTED.has(failure.errorCode)) return;
+  if (UNREPORTED.has(failure.errorCode) || !takeReport(sender, topic)) return;
   const isFenced = failure.errorCode === ErrorCode.INVALID_PRODUCER_EPOCH;
   logEvent(sender.broker.logger, {
     kind: isFenced ? "producer-fenced" : "produce-rejected",
@@ -78,7 +91,7 @@ export function noteOffsetOutOfRange(
   { topic, partition, log }: Partition,
   offset: number,
 ): void {
-  if (log === null) return;
+  if (log === null || !takeReport(sender, topic)) return;
   const { earliestOffset, logEndOffset } = log;
   const problem = offset < earliestOffset
     ? `but the records before offset ${earliestOffset} are deleted`

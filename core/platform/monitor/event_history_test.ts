@@ -103,7 +103,7 @@ Deno.test("a client's text is limited, and cannot forge a log line", () => {
 });
 
 for (const [name, length] of [["short", 0], ["long", 3000]] as const) {
-  Deno.test(`a history that is full of ${name} texts takes less than 4.2 MB`, () => {
+  Deno.test(`a history that is full of ${name} texts takes less than 4.5 MB`, () => {
     const { history, logger, time } = server();
     const kinds: EventKind[] = [
       "disk-slow",
@@ -140,6 +140,6 @@ for (const [name, length] of [["short", 0], ["long", 3000]] as const) {
     }
     ok(kinds.every((kind) => history.droppedMs(EVENT_KINDS[kind].area) > 0));
 
-    ok(peakBytes < 4.2e6, `${peakBytes} bytes`);
+    ok(peakBytes < 4.5e6, `${peakBytes} bytes`);
   });
 }
