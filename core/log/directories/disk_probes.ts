@@ -1,7 +1,7 @@
 // Tries what the file system of a log directory may reject, before a log depends on it.
 //
 // A probe's folder is named like a deleted log. If a crash leaves it in a log directory, the
-// next start removes it.
+// next start removes it. A running broker ignores it, so a probe needs no lock.
 
 import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
 import { folderOf } from "../../platform/host/paths.ts";
@@ -28,8 +28,12 @@ export function isOnWindowsDrive(host: Host, directory: string): boolean {
     disk.makeDirectory(from);
     try {
       const file = disk.open(`${from}/open`, "create");
-      isRejected = mayBeInUse(failureOf(() => disk.rename(from, to)));
+      const failure = failureOf(() => disk.rename(from, to));
       file.close();
+      if (!mayBeInUse(failure)) return;
+      // A security policy, such as SELinux, would deny this rename too.
+      new WindowsDisk(disk).rename(from, to);
+      isRejected = true;
     } finally {
       for (const path of [from, to]) new WindowsDisk(disk).removeTree(path);
     }

@@ -37,6 +37,13 @@ Deno.test("a Windows drive is detected, and its open files follow a rename", asy
   throws(() => file.size(), /it was deleted/);
 });
 
+Deno.test("a disk that denies every rename is not taken for a Windows drive", () => {
+  const sim = windowsHost(1);
+  sim.disk.failRandomly(1, "permission", ({ action }) => action === "rename");
+  equal(isOnWindowsDrive(sim.host, "/data"), false);
+  deepEqual(sim.host.disk.list("/data"), []);
+});
+
 // Such a disk has no queue.
 for (const workload of DISK_WORKLOADS.filter((w) => !/queued$/.test(w.name))) {
   Deno.test(`on a Windows drive: ${workload.name}`, async () => {
