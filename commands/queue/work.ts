@@ -8,8 +8,8 @@ import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { recordFormatter } from "../../core/tools/cli/formats/record_writer.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
+  createJobRunner,
   isExecutable,
-  JobRunner,
 } from "../../core/platform/host/deno/commands.ts";
 import { shareConsumerConfig } from "../../core/platform/config/client/share_consumer_config.ts";
 import { recordVariables, Worker } from "./_worker.ts";
@@ -119,7 +119,7 @@ export default command({
       fromBeginning: flags["from-beginning"],
       patienceMs: flags.timeout,
     });
-    const jobs = process.createJobRunner?.() ?? new JobRunner();
+    const jobs = process.createJobRunner?.() ?? createJobRunner();
     const worker = new Worker(context, reader, {
       group,
       backoffMaxMs: flags["max-backoff"] ??

@@ -1,6 +1,7 @@
 // Runs a helper program for its output. The library also loads this file outside Deno.
 
 import { hostError } from "./error.ts";
+import { isWindows } from "./system.ts";
 
 /** Runs a shell command, and returns its standard output. @throws {HostError} If it fails. */
 export async function outputOf(
@@ -13,8 +14,12 @@ export async function outputOf(
         "only the kq command and Deno can; use another source of credentials",
       );
     }
-    const { code, stdout } = await new Deno.Command("/bin/sh", {
-      args: ["-c", command],
+    const [shell, ...args] = isWindows()
+      ? [Deno.env.get("ComSpec") ?? "cmd.exe", "/d", "/s", "/c", `"${command}"`]
+      : ["/bin/sh", "-c", command];
+    const { code, stdout } = await new Deno.Command(shell, {
+      args,
+      windowsRawArguments: true,
       stdin: "null",
       stderr: "inherit",
       signal: AbortSignal.timeout(timeoutMs),

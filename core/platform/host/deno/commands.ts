@@ -3,7 +3,11 @@
 import { restoreCallerEnv } from "./caller_env.ts";
 import type { ChildProcess, Job, JobStarter } from "../host.ts";
 import { hostError } from "./error.ts";
-import { withSlashes } from "../paths.ts";
+import { fileNameOf, splitSearchPath, withSlashes } from "../paths.ts";
+import { isWindows } from "./system.ts";
+import { WindowsJobRunner } from "./windows_jobs.ts";
+
+const WINDOWS_EXTENSIONS = [".com", ".exe", ".bat", ".cmd"];
 
 /** Creates a directory that only this user can read. */
 export function makeTempDirectory(prefix: string): string {
@@ -25,11 +29,17 @@ export function startCommand(
 ): Pick<ChildProcess, "ended" | "signal"> {
   restoreCallerEnv();
   try {
-    const child = new Deno.Command(program, { args, env, stdin: "inherit" })
+    const child = new Deno.Command(withExtension(program), {
+      args,
+      env,
+      stdin: "inherit",
+    })
       .spawn();
     return {
       ended: child.status.then(({ code }) => code),
       signal: (name) => {
+        // The console sends its events to the program too, and a signal would kill it.
+        if (isWindows() && name !== "SIGKILL") return;
         try {
           child.kill(name);
         } catch (error) {
@@ -61,7 +71,12 @@ for id in $groups; do kill -TERM "-$id"; done
 sleep 1
 for id in $groups; do kill -KILL "-$id"; done`;
 
-/** Starts jobs that do not outlive this process. */
+/** Returns a starter of jobs that do not outlive this process. @throws {HostError} */
+export function createJobRunner(): JobStarter {
+  return isWindows() ? new WindowsJobRunner(spawnWithInput) : new JobRunner();
+}
+
+/** Starts each job in a process group. */
 export class JobRunner implements JobStarter {
   readonly #watchdog: Deno.ChildProcess;
   readonly #lines: WritableStreamDefaultWriter<Uint8Array>;
@@ -170,11 +185,12 @@ function spawnDetached(
   options: Deno.CommandOptions,
 ): Deno.ChildProcess {
   try {
-    return new Deno.Command(program, {
+    return new Deno.Command(withExtension(program), {
       stdin: "piped",
       ...options,
       args,
-      detached: true,
+      // On Windows, a detached program would lose the console.
+      detached: !isWindows(),
     }).spawn();
   } catch (error) {
     throw hostError(`run ${JSON.stringify(program)}`, error);
@@ -183,15 +199,35 @@ function spawnDetached(
 
 /** Whether a path, or a name on the search path, is an executable file. */
 export function isExecutable(program: string, searchPath: string): boolean {
-  const paths = program.includes("/")
+  return findExecutable(program, searchPath) !== undefined;
+}
+
+/** On Windows, `.\gradlew` means `.\gradlew.bat`. The runtime would look only for `.exe` and `.com`. */
+function withExtension(program: string): string {
+  if (!isWindows()) return program;
+  return findExecutable(program, Deno.env.get("PATH") ?? "")?.replaceAll(
+    "/",
+    "\\",
+  ) ?? program;
+}
+
+function findExecutable(
+  program: string,
+  searchPath: string,
+): string | undefined {
+  const paths = program !== fileNameOf(program)
     ? [program]
-    : searchPath.split(":").map((directory) =>
-      `${directory || "."}/${program}`
-    );
-  return Deno.build.os === "windows" || paths.some((path) => {
+    // On Windows, an empty entry does not mean the working directory.
+    : splitSearchPath(searchPath).filter((folder) => folder || !isWindows())
+      .map((folder) => `${folder || "."}/${program}`);
+  const lacksExtension = isWindows() &&
+    !WINDOWS_EXTENSIONS.some((end) => program.toLowerCase().endsWith(end));
+  return paths.flatMap((path) =>
+    lacksExtension ? WINDOWS_EXTENSIONS.map((end) => path + end) : path
+  ).find((path) => {
     try {
       const { isFile, mode } = Deno.statSync(path);
-      return isFile && ((mode ?? 0) & 0o111) !== 0;
+      return isFile && (isWindows() || ((mode ?? 0) & 0o111) !== 0);
     } catch {
       return false;
     }

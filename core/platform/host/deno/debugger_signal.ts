@@ -5,12 +5,14 @@
 
 import { discardSignal } from "../linux/posix.ts";
 import { addSignalListener, onHandover } from "./signals.ts";
+import { isWindows } from "./system.ts";
 
 /** The runtime opens the debugger just before or after it calls a listener. */
 const CLOSE_DELAYS_MS = [0, 10, 100, 1000];
 
 /** Makes SIGUSR1 do nothing. If an application listens for it, each signal opens the debugger, and kq closes it. */
 export function disableDebuggerSignal(): void {
+  if (isWindows()) return;
   const listener = (): void => {};
   addSignalListener("SIGUSR1", listener);
   Deno.removeSignalListener("SIGUSR1", listener);

@@ -8,7 +8,7 @@
 // node:fs, on first use, and not on Linux.
 
 import { hostError } from "./error.ts";
-import { diskCallEnded } from "./stalls.ts";
+import { diskCallEnded, waitedForDisk } from "./stalls.ts";
 import { monotonicMs } from "../linux/clock.ts";
 import { isKnownMissing } from "../linux/libc.ts";
 import { fileSystemSpace, openFilesLimit } from "../linux/posix.ts";
@@ -223,7 +223,9 @@ export class DenoDisk implements Disk {
   }
 
   pause(durationMs: number): void {
+    const beganMs = monotonicMs();
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
+    waitedForDisk(monotonicMs() - beganMs);
   }
 
   open(path: string, mode: OpenMode): File {

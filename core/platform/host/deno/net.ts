@@ -37,6 +37,7 @@ import { joinHostPort } from "../node/connection.ts";
 import { closedError } from "../node/read_queue.ts";
 import { systemHost } from "../system_host.ts";
 import type { TlsListening } from "../tls/tls.ts";
+import { isWindows } from "./system.ts";
 
 /** How long accepting pauses when the process has no file descriptors left. */
 const ACCEPT_PAUSE_MS = 100;
@@ -284,25 +285,34 @@ export class DenoNet implements Net {
     for (const listener of this.#ending) await listener.ended;
     try {
       const host = await addressToBind(this.#names, address.host);
-      if (tls !== null) {
-        return await listenEncrypted({ host, port: address.port }, accept, tls);
-      }
-      const socket = listenAt({ host, port: address.port });
-      acceptUnpaced(socket.addr);
-      const listener = new DenoListener(socket, accept);
-      return {
-        address: listener.address,
-        released: listener.ended,
-        close: () => {
-          listener.close();
-          this.#ending.add(listener);
-          listener.ended.then(() => this.#ending.delete(listener));
-        },
-      };
+      const listenOn = (at: Address) => this.#listenOn(at, accept, tls);
+      return host === "" && isWindows()
+        ? await listenOnEachFamily(address.port, listenOn)
+        : await listenOn({ host, port: address.port });
     } catch (error) {
       const host = address.host === "" ? "all interfaces" : address.host;
       throw hostError(`listen on ${host}, port ${address.port}`, error);
     }
+  }
+
+  async #listenOn(
+    address: Address,
+    accept: (connection: Connection) => void,
+    tls: TlsListening | null,
+  ): Promise<Listener> {
+    if (tls !== null) return await listenEncrypted(address, accept, tls);
+    const socket = listenAt(address);
+    acceptUnpaced(socket.addr);
+    const listener = new DenoListener(socket, accept);
+    return {
+      address: listener.address,
+      released: listener.ended,
+      close: () => {
+        listener.close();
+        this.#ending.add(listener);
+        listener.ended.then(() => this.#ending.delete(listener));
+      },
+    };
   }
 
   async connect(
@@ -355,6 +365,26 @@ async function listenEncrypted(
   const { host: hostname, port } = listener.address;
   acceptUnpaced({ transport: "tcp", hostname, port });
   return listener;
+}
+
+/** On Windows, a listener on `::` accepts only IPv6. */
+async function listenOnEachFamily(
+  port: number,
+  listenOn: (address: Address) => Promise<Listener>,
+): Promise<Listener> {
+  const ipv4 = await listenOn({ host: "0.0.0.0", port });
+  // The machine may lack IPv6.
+  const ipv6 = await listenOn({ host: "::", port: ipv4.address.port }).catch(
+    () => null,
+  );
+  return {
+    address: ipv4.address,
+    released: Promise.all([ipv4.released, ipv6?.released]).then(() => {}),
+    close: () => {
+      ipv4.close();
+      ipv6?.close();
+    },
+  };
 }
 
 /** `""` is both families if the machine has IPv6, otherwise only IPv4. */

@@ -15,6 +15,8 @@ import {
 import { watchStalls } from "./stalls.ts";
 import { addSignalListener, deliverPendingSignals } from "./signals.ts";
 import { withSlashes } from "../paths.ts";
+import { isWindows } from "./system.ts";
+import { startWindowsChild, STOP_LINE } from "./windows_child.ts";
 
 const STDOUT_FD = 1;
 
@@ -43,7 +45,10 @@ class DenoProcess implements Process {
   #hadTerminal: boolean | undefined;
 
   env(name: string): string | undefined {
-    return Deno.env.get(name);
+    return Deno.env.get(name) ??
+      (name === "HOME" && isWindows()
+        ? Deno.env.get("USERPROFILE")
+        : undefined);
   }
 
   envNames(): readonly string[] {
@@ -183,10 +188,12 @@ class DenoProcess implements Process {
   onParentEnded(run: () => void): void {
     if (Deno.env.get(HAS_PARENT) === undefined) return;
     // Only the parent has the other end.
-    readLines(Deno.stdin.readable, (line) => this.#onParentLine(line)).then(
-      run,
-      run,
-    );
+    readLines(Deno.stdin.readable, (line) => {
+      if (line !== STOP_LINE) return this.#onParentLine(line);
+      for (const [name, handle] of [...this.#handlers]) {
+        if (name === "SIGTERM") handle();
+      }
+    }).then(run, run);
   }
 
   #onParentLine: (line: string) => void = () => {};
@@ -207,6 +214,12 @@ class DenoProcess implements Process {
   }
 
   startDaemon(words: readonly string[], outputPath: string): number {
+    if (isWindows()) {
+      throw new HostError(
+        "unsupported",
+        "Cannot start a server in the background on Windows: run it in a terminal of its own",
+      );
+    }
     try {
       const child = new Deno.Command("/bin/sh", {
         args: [
@@ -229,6 +242,12 @@ class DenoProcess implements Process {
   }
 
   terminate(id: number): void {
+    if (isWindows()) {
+      throw new HostError(
+        "unsupported",
+        `Cannot stop process ${id} cleanly on Windows: press Ctrl-C in its terminal`,
+      );
+    }
     try {
       Deno.kill(id, "SIGTERM");
     } catch (error) {
@@ -298,9 +317,17 @@ function startChild(
   words: readonly string[],
   onLine: (line: string) => void,
 ): ChildProcess {
+  const args = argumentsOf(words), env = { [HAS_PARENT]: "1" };
+  if (isWindows()) {
+    return startWindowsChild(
+      [runtimePath, ...args],
+      env,
+      (stream) => readLines(stream, onLine),
+    );
+  }
   const child = new Deno.Command(runtimePath, {
-    args: argumentsOf(words),
-    env: { [HAS_PARENT]: "1" },
+    args,
+    env,
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",
@@ -332,7 +359,7 @@ function startChild(
 }
 
 async function readLines(
-  stream: ReadableStream<Uint8Array>,
+  stream: AsyncIterable<Uint8Array>,
   onLine: (line: string) => void,
 ): Promise<void> {
   const decoder = new TextDecoder();

@@ -1,6 +1,7 @@
 // Full-screen terminal mode. The terminal is restored however the program ends.
 
 import { encodeUtf8 } from "../../base/bytes.ts";
+import { isWindows } from "./system.ts";
 
 export interface ScreenSize {
   readonly columns: number;
@@ -27,13 +28,13 @@ const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
  */
 export function openScreen(redraw: () => void): Screen {
   const leave = () => take(false);
-  const signals = [
+  const signals = ([
     ["SIGWINCH", redraw],
     ["SIGCONT", () => (take(true), redraw())],
     // These signals would otherwise end the process without any cleanup.
     ["SIGHUP", () => Deno.exit(129)],
     ["SIGQUIT", () => Deno.exit(131)],
-  ] as const;
+  ] as const).filter(([name]) => name !== "SIGCONT" || !isWindows());
   const ends = ["unload", "error", "unhandledrejection"];
   for (const [name, run] of signals) Deno.addSignalListener(name, run);
   for (const name of ends) addEventListener(name, leave);
@@ -46,6 +47,7 @@ export function openScreen(redraw: () => void): Screen {
     show: (lines) =>
       write(lines.map((line, i) => `\x1b[${i + 1}H\x1b[K${line}`).join("")),
     suspend: () => {
+      if (isWindows()) return;
       leave();
       Deno.kill(Deno.pid, "SIGTSTP");
       take(true);

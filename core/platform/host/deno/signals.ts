@@ -5,12 +5,15 @@
 
 import { ignoreSignal, isSignalIgnored } from "../linux/posix.ts";
 import { cheapTimer } from "./first_timers.ts";
+import { isWindows } from "./system.ts";
 
 const SIGHUP = 1;
 /** Is ignored by default, and has a higher number than the signals that stop a command. */
 const MARKER = "SIGURG";
 /** The parent may have started this process with the marker blocked. */
 const MARKER_WAIT_MAX_MS = 2000;
+/** Windows has no harmless signal, so Ctrl-C only gets some time to arrive. */
+const CTRL_C_WAIT_MS = 50;
 
 /** The runtime's function, which `shareSignals` replaces. */
 const listen = Deno.addSignalListener;
@@ -47,6 +50,9 @@ export function addSignalListener(name: Deno.Signal, run: () => void): void {
  * ones: so it takes two rounds.
  */
 export async function deliverPendingSignals(): Promise<void> {
+  if (isWindows()) {
+    return await new Promise((resolve) => cheapTimer(CTRL_C_WAIT_MS, resolve));
+  }
   for (let round = 0; round < 2; round++) {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = cheapTimer(MARKER_WAIT_MAX_MS, resolve);

@@ -2,6 +2,7 @@
 // `exports` and `imports` of package.json, TypeScript's spellings and the `paths` of tsconfig.json.
 
 import enhancedResolve from "enhanced-resolve";
+import { fileNameOf, withSlashes } from "../../paths.ts";
 
 const fs = process.getBuiltinModule("node:fs");
 const { createRequire } = process.getBuiltinModule("node:module");
@@ -13,13 +14,13 @@ export type Resolver = (specifier: string, importer: string) => string;
 /** The closest file of this name in the folders above a file; `null` if there is none. */
 export function closestFile(path: string, name: string): string | null {
   const folder = dirname(path);
-  if (folder === path || folder.endsWith("/node_modules")) return null;
+  if (folder === path || fileNameOf(folder) === "node_modules") return null;
   const file = join(folder, name);
   return fs.existsSync(file) ? file : closestFile(folder, name);
 }
 
 export function isInPackage(path: string): boolean {
-  return path.includes("/node_modules/");
+  return withSlashes(path).includes("/node_modules/");
 }
 
 /** @returns A function that throws if there is no such file. */
