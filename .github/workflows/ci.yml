@@ -48,11 +48,36 @@ jobs:
         run: sudo apt-get update && scripts/package deb image
       # These are the same on all platforms.
       - if: matrix.target == 'linux-x64'
-        run: scripts/package npm script wheel
+        run: scripts/package npm npm-windows script wheel
       - uses: actions/upload-artifact@v4
         with:
           name: kq-${{ matrix.target }}
           path: dist/kq?*
+          if-no-files-found: error
+
+  windows:
+    runs-on: windows-2025
+    # A failed Windows build does not withhold the other packages.
+    continue-on-error: true
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: cmd
+    steps:
+      - uses: actions/checkout@v4
+      # The README's installation. It also puts the pinned Deno into node_modules.
+      - run: npm install -g --install-links .
+      - run: kq run --brokers 3 --tls --sasl --topic orders -- kq topic delete orders --yes
+      # The installation has changed the launcher's first line, which would show in the version.
+      - run: git restore scripts/packaging/kq
+      # The build tries kq.exe with scripts/checks/executable.ts.
+      - run: node_modules\@deno\win32-x64\deno.exe run --frozen -A scripts/packaging/build.ts
+      - run: dist\kq.exe version --licenses > dist\THIRD-PARTY-NOTICES
+      - run: tar -czf dist/kq-windows-x64.tar.gz LICENSE NOTICE -C dist kq.exe THIRD-PARTY-NOTICES
+      - uses: actions/upload-artifact@v4
+        with:
+          name: kq-windows-x64
+          path: dist/kq-windows-x64.tar.gz
           if-no-files-found: error
 
   containers:
@@ -75,7 +100,7 @@ jobs:
 
   release:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: [gate, build, containers]
+    needs: [gate, build, windows, containers]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -7,6 +7,7 @@ import { equal, match, ok, throws } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { RunningKq } from "../../core/testing/running_kq.ts";
+import { isWindows } from "../../core/platform/host/deno/system.ts";
 
 const executable = Deno.realPathSync(Deno.args[0]);
 const work = Deno.makeTempDirSync({ prefix: "kq-executable-" });
@@ -49,7 +50,10 @@ async function request(path: string, init: RequestInit = {}): Promise<string> {
 /** Each needs the ones before it. */
 const CHECKS: Record<string, () => unknown> = {
   "starting itself": () =>
-    match(kq("run -- env"), /^KAFKA_BOOTSTRAP_SERVERS=./m),
+    match(
+      kq(`run -- ${isWindows() ? "cmd /c set" : "env"}`),
+      /^KAFKA_BOOTSTRAP_SERVERS=./m,
+    ),
   "a broker": () =>
     start(["broker", "start", "--console"], [
       `listeners=PLAINTEXT://127.0.0.1:${port}`,
@@ -123,6 +127,11 @@ const CHECKS: Record<string, () => unknown> = {
     equal(kq("consume counts -n 1 -f %k"), "hello");
   },
 };
+
+if (isWindows()) {
+  delete CHECKS["a link with a script's name"];
+  delete CHECKS["SIGUSR1"];
+}
 
 let passed = 0;
 for (const [name, check] of Object.entries(CHECKS)) {

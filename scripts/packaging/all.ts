@@ -8,6 +8,7 @@ import { bundleProgram, run } from "./bundle.ts";
 import { makeDeb } from "./deb.ts";
 import { makeImage } from "./image.ts";
 import { sha256 } from "./tree.ts";
+import { makeWindowsPackage } from "./npm_windows.ts";
 
 /** Each builds one file in an empty folder, and returns its name. */
 const PACKAGES = new Map<string, (work: string) => Promise<string>>([
@@ -20,6 +21,7 @@ const PACKAGES = new Map<string, (work: string) => Promise<string>>([
     await run("npm", ["pack", "--pack-destination", work]);
     return `kq-${VERSION}.tgz`;
   }],
+  ["npm-windows", makeWindowsPackage],
   ["script", async (work) => {
     await bundleProgram("script", `${work}/kq.js`, { isOneFile: true });
     return "kq.js";

@@ -4,7 +4,7 @@
 // the same program, with no imports left.
 
 import { bundleProgram } from "./bundle.ts";
-import { compile, writeStandIn } from "./compiled.ts";
+import { compile, EXECUTABLE, writeStandIn } from "./compiled.ts";
 import { writeSelfExtracting } from "./self_extracting.ts";
 
 if (Deno.args.includes("--stand-in")) {
@@ -13,11 +13,11 @@ if (Deno.args.includes("--stand-in")) {
   Deno.exit();
 }
 
-const OUTPUT = "dist/kq";
+const OUTPUT = `dist/${EXECUTABLE}`;
 /** A private folder for this build, so that concurrent builds do not mix their files. */
 await Deno.mkdir("dist", { recursive: true });
 const WORK = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });
-const MADE = `${WORK}/kq`;
+const MADE = `${WORK}/${EXECUTABLE}`;
 const BUNDLE = `${WORK}/kq.js`;
 
 type Kind = "deno compile" | "self-extracting file";
@@ -34,7 +34,8 @@ if (!Deno.args.includes("--self-extracting")) {
   if (problem === null) kind = "deno compile";
   else {
     console.error(`build: deno compile is not possible here (${problem})`);
-    if (Deno.args.includes("--compile")) {
+    // The self-extracting file is a shell script.
+    if (Deno.args.includes("--compile") || Deno.build.os === "windows") {
       await Deno.remove(WORK, { recursive: true });
       Deno.exit(1);
     }

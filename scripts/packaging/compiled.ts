@@ -2,7 +2,9 @@
 
 import { bundleProgram, run } from "./bundle.ts";
 import { MODULES_FILE } from "./lazy_program.ts";
-import { ownText } from "./tree.ts";
+import { LAUNCH_SETTINGS } from "./launch_settings.ts";
+
+export const EXECUTABLE: string = Deno.build.os === "windows" ? "kq.exe" : "kq";
 
 const FLAGS = [
   ...["--quiet", "--no-config", "--no-lock", "-A"],
@@ -10,9 +12,7 @@ const FLAGS = [
   "--no-check",
   // The runtime would keep its code cache in the temporary folder, where any user can replace it.
   "--no-code-cache",
-  `--v8-flags=${
-    /export DENO_V8_FLAGS="([^$"]+)/.exec(ownText("launch.sh"))![1]
-  }`,
+  `--v8-flags=${LAUNCH_SETTINGS.v8Flags}`,
 ];
 
 /** The runtime of a compiled executable does not read these. */
@@ -24,20 +24,20 @@ async function bundleInto(folder: string): Promise<void> {
   });
 }
 
-/** Writes `kq` into the folder. @returns The reason for a failure, or `null`. */
+/** Writes `EXECUTABLE` into the folder. @returns The reason for a failure, or `null`. */
 export async function compile(folder: string): Promise<string | null> {
   await bundleInto(folder);
   try {
     await run(Deno.execPath(), [
       ...["compile", ...FLAGS, "--include", `${folder}/${MODULES_FILE}`],
-      ...["-o", `${folder}/kq`, `${folder}/kq.js`],
+      ...["-o", `${folder}/${EXECUTABLE}`, `${folder}/kq.js`],
     ], { env: { OTEL_DENO: "false" } });
   } catch (error) {
     // The innermost cause is more informative than the outer ones and the stack below it.
     const causes = (error as Error).message.split("Stack backtrace")[0];
     return causes.trim().split("\n").at(-1)!.trim();
   }
-  return await tryCompiled(`${folder}/kq`);
+  return await tryCompiled(`${folder}/${EXECUTABLE}`);
 }
 
 /** A compiled executable has another runtime than the tests. @returns What does not work in it, or `null`. */

@@ -24,10 +24,15 @@ else
 fi
 # scripts/kq starts the source itself.
 [ -n "$kq_program" ] || return 0
+if [ ! -e /lib64/ld-linux-x86-64.so.2 ] && [ ! -e /lib/ld-linux-aarch64.so.1 ] && [ "$kq_deno" != "${KQ_DENO:-}" ] &&
+  { [ -e /lib/ld-musl-x86_64.so.1 ] || [ -e /lib/ld-musl-aarch64.so.1 ]; }; then
+  kq_problem="this system has musl, as Alpine does, and kq's runtime needs glibc; use a system or an image with glibc, such as Debian"
+fi
+[ -z "${kq_problem:-}" ] || { echo "kq: $kq_problem" >&2; exit 1; }
 # Called through a link such as kafka-topics.sh, it runs that script.
 case ${0##*/} in kafka-* | zookeeper-* | zkServer* | zkCli*) set -- "$0" "$@" ;; esac
 for kq_name in DENO_V8_FLAGS DENO_TOKIO_EVENT_INTERVAL DENO_NO_UPDATE_CHECK; do kq_save $kq_name; done
-# One set of V8 flags for all commands, because `deno compile` allows no more; compiled.ts reads this line. Little outlives a
+# One set of V8 flags for all commands, because `deno compile` allows no more; launch_settings.ts reads this line. Little outlives a
 # request, so a small young generation is enough, and helper threads of the collector cost more than they save. The memory
 # reducer would drop the object shapes of requests after a few idle seconds, and all optimized code of the request path with
 # them. The request path is many small functions, so it gains from more inlining.

@@ -1,6 +1,13 @@
-import { deepStrictEqual, strictEqual } from "node:assert/strict";
+import {
+  deepStrictEqual,
+  match,
+  ok,
+  rejects,
+  strictEqual,
+} from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { run } from "./bundle.ts";
+import { LAUNCH_SETTINGS } from "./launch_settings.ts";
 
 const LAUNCHER = fileURLToPath(import.meta.resolve("./launch.sh"));
 const PROGRAM = `
@@ -66,5 +73,43 @@ Deno.test("a streams application keeps its preload, and gets no debugger", async
         isPreloaded: true,
       },
     );
+  }
+});
+
+Deno.test("the launchers for Windows get the settings of launch.sh", () => {
+  const { hidden, applicationVariables, v8Flags, denoArguments } =
+    LAUNCH_SETTINGS;
+  for (const name of [...hidden, ...applicationVariables]) {
+    match(name, /^(DENO|NODE)_[A-Z_]+$/);
+  }
+  ok(hidden.includes("DENO_UNSTABLE_CONTROL_SOCK"));
+  ok(applicationVariables.includes("NODE_OPTIONS"));
+  match(v8Flags, /^(--[\w=-]+,?)+$/);
+  match(denoArguments.join(" "), /^run( --[\w-]+)+ -A$/);
+});
+
+Deno.test("npm's launcher is also JavaScript, and explains an installation that was not built", async () => {
+  const cwd = await Deno.makeTempDir();
+  try {
+    const folder = `${cwd}/scripts/packaging`;
+    Deno.mkdirSync(folder, { recursive: true });
+    for (const name of ["kq", "launch.sh", "launch.cjs"]) {
+      Deno.copyFileSync(new URL(name, import.meta.url), `${folder}/${name}`);
+    }
+    for (
+      const [program, ...args] of [["sh"], [
+        Deno.execPath(),
+        "run",
+        "-A",
+        "--ext=js",
+      ]]
+    ) {
+      await rejects(
+        run(program, [...args, `${folder}/kq`], { cwd }),
+        /kq: this installation was not built/,
+      );
+    }
+  } finally {
+    await Deno.remove(cwd, { recursive: true });
   }
 });

@@ -8,6 +8,7 @@ import { isBuiltin } from "node:module";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Plugin } from "esbuild";
+import { isWithin, withSlashes } from "../../core/platform/host/paths.ts";
 
 const ROOT = new URL("../..", import.meta.url);
 
@@ -38,7 +39,9 @@ export function compilerPath(): string {
     each.name === name
   );
   if (found === undefined) throw new Error(`deno.lock has no ${name}`);
-  return `${found.localPath}/lib/tsc`;
+  return `${found.localPath}/lib/tsc${
+    Deno.build.os === "windows" ? ".exe" : ""
+  }`;
 }
 
 /**
@@ -61,7 +64,7 @@ export function lockedImports(work: string): Plugin {
           return { path: path.replace(/^(node:)?/, "node:"), external: true };
         }
         const owner = all.find(({ localPath }) =>
-          importer.startsWith(`${localPath}/`)
+          isWithin(withSlashes(importer), withSlashes(localPath))
         );
         if (owner === undefined && path in imports) {
           return resolve(fileURLToPath(import.meta.resolve(path)), {
@@ -79,7 +82,8 @@ export function lockedImports(work: string): Plugin {
         const resolveDir = Deno.makeTempDirSync({ dir: work });
         const link = `${resolveDir}/node_modules/${found.name}`;
         Deno.mkdirSync(dirname(link), { recursive: true });
-        Deno.symlinkSync(found.localPath, link);
+        // On Windows, only a junction needs no privilege.
+        Deno.symlinkSync(found.localPath, link, { type: "junction" });
         return resolve(path, { kind, resolveDir });
       }),
   };

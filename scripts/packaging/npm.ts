@@ -7,6 +7,8 @@ import { existsSync } from "node:fs";
 import { NOTICES_FILE } from "./notices.ts";
 import { bundleProgram, run } from "./bundle.ts";
 import { buildLibrary } from "./library_bundles.ts";
+import { LAUNCH_SETTINGS } from "./launch_settings.ts";
+import { launchWithNode } from "./npm_windows.ts";
 
 const OUTPUT = "dist/npm";
 
@@ -15,8 +17,13 @@ await Deno.mkdir("dist", { recursive: true });
 const work = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });
 const notices = await bundleProgram("npm package", `${work}/kq.js`);
 await Deno.writeTextFile(`${work}/${NOTICES_FILE}`, notices);
+await Deno.writeTextFile(
+  `${work}/launch.json`,
+  JSON.stringify(LAUNCH_SETTINGS),
+);
 await buildLibrary(work);
-await Deno.chmod(work, 0o755);
+if (Deno.build.os === "windows") launchWithNode(".");
+else await Deno.chmod(work, 0o755);
 await Deno.remove(OUTPUT, { recursive: true }).catch(() => {});
 await Deno.rename(work, OUTPUT);
 if (Deno.uid() === 0) {

@@ -9,6 +9,7 @@ import { filesOf } from "../harness/files.ts";
 import { bundleProgram, run } from "./bundle.ts";
 import { NOTICES_FILE } from "./notices.ts";
 import { ownText, put, sourceDate, SUMMARY } from "./tree.ts";
+import { LAUNCH_SETTINGS } from "./launch_settings.ts";
 
 const MODULE = "kq_kafka";
 const INFO = `${MODULE}-${VERSION}.dist-info`;
@@ -22,6 +23,7 @@ License-Expression: Apache-2.0
 License-File: LICENSE
 License-File: ${NOTICES_FILE}
 Classifier: Framework :: Pytest
+Classifier: Operating System :: Microsoft :: Windows
 Classifier: Operating System :: POSIX
 Requires-Python: >=3.10
 Requires-Dist: deno==${Deno.version.deno}
@@ -45,12 +47,14 @@ export async function makeWheel(work: string): Promise<string> {
       "command.py",
       "faults.py",
       "fixtures.py",
+      "windows.py",
     ]
   ) {
     put(`${module}/${name}`, ownText(`python/${name}`));
   }
   put(`${module}/py.typed`, "");
   put(`${module}/launch.sh`, ownText("launch.sh"));
+  put(`${module}/launch.json`, JSON.stringify(LAUNCH_SETTINGS));
   const notices = await bundleProgram("wheel", `${module}/kq.js`);
   put(`${info}/licenses/${NOTICES_FILE}`, notices);
   put(`${info}/licenses/LICENSE`, Deno.readFileSync("LICENSE"));

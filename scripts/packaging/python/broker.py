@@ -10,6 +10,7 @@ import subprocess
 import threading
 from typing import Any
 
+from . import windows
 from .command import command_line
 from .faults import Faults
 
@@ -51,6 +52,8 @@ class Broker:
             errors="replace",
             # After Ctrl-C, the teardown of other fixtures still needs the cluster.
             start_new_session=True,
+            creationflags=subprocess.DETACHED_PROCESS if os.name == "nt" else 0,
+            env=windows.environment() if os.name == "nt" else None,
         )
         threading.Thread(target=self._read, daemon=True).start()
         try:
@@ -76,7 +79,7 @@ class Broker:
             return
         # Closing the pipe is not enough if a forked process holds it too.
         self._send(json.dumps({"id": 0, "request": {"kind": "stop"}}))
-        with contextlib.suppress(BrokenPipeError):
+        with contextlib.suppress(OSError):
             self._process.stdin.close()
         # A process that crashed or was killed has not deleted its data.
         if self._process.wait() != 0 and self._directory is not None:
@@ -105,7 +108,7 @@ class Broker:
         return response.get("result")
 
     def _send(self, line: str) -> None:
-        with contextlib.suppress(BrokenPipeError):
+        with contextlib.suppress(OSError):
             print(line, file=self._process.stdin, flush=True)
 
     def _read(self) -> None:

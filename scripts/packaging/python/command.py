@@ -8,14 +8,33 @@ from deno import find_deno_bin
 _LAUNCH = 'kq_deno=$1 kq_program=$2; shift 2; . "${kq_program%/*}/launch.sh"'
 
 
+def _find_deno() -> str:
+    try:
+        return os.environ.get("KQ_DENO") or find_deno_bin()
+    except FileNotFoundError:
+        # `uv run --with` installs packages outside the running environment.
+        from importlib.metadata import files
+
+        for file in files("deno") or []:
+            if file.name in ("deno", "deno.exe") and os.path.isfile(file.locate()):
+                return os.path.realpath(file.locate())
+        raise FileNotFoundError("the deno package has no executable; install it again, or name a Deno in KQ_DENO") from None
+
+
 def command_line(*arguments: str, name: str = "kq") -> list[str]:
     """The words that start kq. Under a name such as kafka-topics.sh, kq runs that script."""
-    if os.name != "posix":
-        raise OSError("kq does not run on Windows; use WSL")
-    deno = os.environ.get("KQ_DENO") or find_deno_bin()
     program = os.path.join(os.path.dirname(__file__), "kq.js")
-    return ["/bin/sh", "-c", _LAUNCH, name, deno, program, *arguments]
+    if os.name == "nt":
+        from .windows import SETTINGS
+
+        return [_find_deno(), *SETTINGS["denoArguments"], program, *arguments]
+    return ["/bin/sh", "-c", _LAUNCH, name, _find_deno(), program, *arguments]
 
 
 def main() -> None:
-    os.execv("/bin/sh", command_line(*sys.argv[1:], name=sys.argv[0]))
+    words = command_line(*sys.argv[1:], name=sys.argv[0])
+    if os.name == "nt":
+        from .windows import run
+
+        sys.exit(run(words))
+    os.execv("/bin/sh", words)

@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import type { ChildProcess } from "../host.ts";
+import { isWindows } from "../deno/system.ts";
 
 export interface KqProcess
   extends Pick<ChildProcess, "id" | "ended" | "writeLine"> {
@@ -20,10 +21,9 @@ export function spawnKq(
   const { createInterface } = process.getBuiltinModule("node:readline");
   const { constants } = process.getBuiltinModule("node:os");
 
+  const { words: [program, ...args], env } = commandOf(entry, word);
   // Detached: Ctrl-C goes to the parent, which may need the broker for its teardown.
-  const child = spawn("sh", [launcherOf(entry), word], {
-    detached: true,
-  });
+  const child = spawn(program, args, { env, detached: true });
   child.stdin.on("error", () => {});
   for (const input of [child.stdout, child.stderr]) {
     createInterface({ input }).on("line", onLine);
@@ -55,6 +55,34 @@ export function spawnKq(
       });
     },
   };
+}
+
+function commandOf(
+  entry: string | undefined,
+  word: string,
+): {
+  readonly words: readonly string[];
+  readonly env?: Record<string, string>;
+} {
+  const launcher = launcherOf(entry);
+  // With Yarn's Plug'n'Play, only Node can find the package of Deno.
+  if (!isWindows() && !process.versions.pnp) {
+    return { words: ["sh", launcher, word] };
+  }
+  if (entry?.endsWith(".ts")) {
+    return {
+      words: [
+        process.execPath,
+        "run",
+        "--quiet",
+        "-A",
+        new URL("main.ts", entry).href,
+        word,
+      ],
+    };
+  }
+  const { createRequire } = process.getBuiltinModule("node:module");
+  return createRequire(launcher)("./launch.cjs").commandOf([word]);
 }
 
 function launcherOf(entry: string | undefined): string {
