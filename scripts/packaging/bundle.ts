@@ -64,7 +64,7 @@ export async function bundlesOf(
       jsx: "automatic",
       jsxImportSource: "preact",
       tsconfigRaw: { compilerOptions: { useDefineForClassFields: true } },
-      plugins: [lockedImports(work)],
+      plugins: [lockedImports()],
     });
     return entries.map((_, at) => readBundle(`${work}/${at}.js`));
   } finally {

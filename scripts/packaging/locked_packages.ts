@@ -5,7 +5,6 @@
 
 import { execFileSync } from "node:child_process";
 import { isBuiltin } from "node:module";
-import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Plugin } from "esbuild";
 import { isWithin, withSlashes } from "../../core/platform/host/paths.ts";
@@ -44,12 +43,8 @@ export function compilerPath(): string {
   }`;
 }
 
-/**
- * Resolves imports of libraries to the locked versions in Deno's cache.
- *
- * @param work A folder for the `node_modules` links, through which esbuild reads a package's exports.
- */
-export function lockedImports(work: string): Plugin {
+/** Resolves imports of libraries to the locked versions in Deno's cache. */
+export function lockedImports(): Plugin {
   const { imports } = JSON.parse(
     Deno.readTextFileSync(new URL("deno.json", ROOT)),
   );
@@ -69,7 +64,7 @@ export function lockedImports(work: string): Plugin {
         if (owner === undefined && path in imports) {
           return resolve(fileURLToPath(import.meta.resolve(path)), {
             kind,
-            resolveDir: work,
+            resolveDir: fileURLToPath(ROOT),
           });
         }
         const candidates = owner
@@ -79,12 +74,11 @@ export function lockedImports(work: string): Plugin {
           `${path}/`.startsWith(`${name}/`)
         );
         if (found === undefined) return null;
-        const resolveDir = Deno.makeTempDirSync({ dir: work });
-        const link = `${resolveDir}/node_modules/${found.name}`;
-        Deno.mkdirSync(dirname(link), { recursive: true });
-        // On Windows, only a junction needs no privilege.
-        Deno.symlinkSync(found.localPath, link, { type: "junction" });
-        return resolve(path, { kind, resolveDir });
+        const resolveDir = found.localPath;
+        // Only a package with `exports` can import itself by its name.
+        const { exports } = JSON.parse(Deno.readTextFileSync(`${resolveDir}/package.json`));
+        const inPackage = exports ? path : `./${path.slice(found.name.length + 1)}`;
+        return resolve(inPackage, { kind, resolveDir });
       }),
   };
 }
