@@ -3,6 +3,7 @@
 
 import { encodeUtf8 } from "../../../base/bytes.ts";
 import { KerberosError, type KerberosErrorKind } from "../../kerberos.ts";
+import { isWindows } from "../../deno/system.ts";
 
 /** A pointer to memory of ours. */
 const REF = "buffer";
@@ -87,6 +88,12 @@ export function library(): Library {
 }
 
 function load(): Library {
+  if (isWindows()) {
+    throw new KerberosError(
+      "other",
+      "kq has no Kerberos on Windows: use WSL, or SCRAM, OAUTHBEARER or mTLS",
+    );
+  }
   if (typeof Deno === "undefined") {
     throw new KerberosError(
       "other",
