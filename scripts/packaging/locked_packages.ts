@@ -76,8 +76,12 @@ export function lockedImports(): Plugin {
         if (found === undefined) return null;
         const resolveDir = found.localPath;
         // Only a package with `exports` can import itself by its name.
-        const { exports } = JSON.parse(Deno.readTextFileSync(`${resolveDir}/package.json`));
-        const inPackage = exports ? path : `./${path.slice(found.name.length + 1)}`;
+        const { exports } = JSON.parse(
+          Deno.readTextFileSync(`${resolveDir}/package.json`),
+        );
+        const inPackage = exports
+          ? path
+          : `./${path.slice(found.name.length + 1)}`;
         return resolve(inPackage, { kind, resolveDir });
       }),
   };

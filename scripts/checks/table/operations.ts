@@ -131,6 +131,12 @@ export const packages: readonly Check[] = [
     readsAllFiles: true,
   },
   {
+    name: "installation with npm 12, pnpm, Yarn, Bun and uv",
+    long: ["env -u KQ scripts/packaging/installed managers", 30],
+    cores: Infinity,
+    printsCounts: true,
+  },
+  {
     name: "smoke test without FFI",
     short: ["scripts/checks/smoke scripts/checks/kq-without-ffi", 10],
     isInGate: true,
@@ -185,6 +191,13 @@ export const kubernetes: readonly Check[] = [
 ];
 
 export const emulated: readonly Check[] = [
+  {
+    name: "Windows under Wine",
+    long: ["scripts/packaging/wine", 60],
+    needs: ["root", "Linux x86-64", "micromamba"],
+    cores: Infinity,
+    printsCounts: true,
+  },
   {
     name: "arm64, Docker, the chart and a power cut under qemu",
     long: ["scripts/packaging/emulated", 240],

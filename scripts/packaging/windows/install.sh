@@ -36,4 +36,8 @@ if [[ " $* " =~ \ (clone|prompt|shell)\  ]]; then
   # What the build would download on Windows.
   deno=$("$root/scripts/deno" eval 'console.log(Deno.execPath())')
   (cd "$work/packages/kq" && quietly env DENO_DIR="$tools/deno-dir" "$deno" install --frozen --os win32 --arch x64)
+  # `deno bundle` keeps a copy of its own.
+  for folder in "$tools"/deno-dir/npm/*/@esbuild/win32-x64/*/; do
+    install -D "$folder/esbuild.exe" "$tools/deno-dir/dl/esbuild-$(basename "$folder")-1/esbuild-win32-x64.exe"
+  done
 fi
