@@ -26,7 +26,8 @@ echo old | quietly kq produce held
 segment=kq-data/held-0/00000000000000000000.log
 in_console holder win python -c "file = open('$segment'); open('holding', 'w'); input()"
 eventually test -e holding
-quietly kq topic alter held --config retention.ms=1 --yes
+# The broker may stop before the command has read the setting back.
+kq topic alter held --config retention.ms=1 --yes >log 2>&1 || :
 succeeds "a sharing violation" eventually grep -a 'close.*the.*programs' broker.log
 kill -9 $(pids_of 'python\.exe')
 ctrl_c broker >/dev/null
