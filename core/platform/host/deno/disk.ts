@@ -46,7 +46,7 @@ const CACHED_BYTES_PER_MS = 1_000_000;
 /** A second descriptor does not pay for a file with fewer reads and writes. */
 const FEW_CALLS = 8;
 
-const UNSUPPORTED = ["EINVAL", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "ENOLCK"];
+const UNSUPPORTED = ["EINVAL", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
 
 class DenoFile implements File {
   readonly path: string;
@@ -329,7 +329,9 @@ export class DenoDisk implements Disk {
     try {
       await directory.sync();
     } catch (error) {
-      throw featureError(`${action} "${path}"`, error);
+      const failure = hostError(`${action} "${path}"`, error);
+      const { code = "" } = error as { code?: string };
+      throw UNSUPPORTED.includes(code) ? unsupported(failure) : failure;
     } finally {
       directory.close();
     }
@@ -397,7 +399,9 @@ function lockFile(path: string): { release(): void } {
     file.writeSync(new TextEncoder().encode(`${Deno.pid}\n`));
   } catch (error) {
     file.close();
-    throw featureError(`lock "${path}"`, error);
+    const failure = hostError(`lock "${path}"`, error);
+    // The runtime has no code for ENOLCK.
+    throw failure.kind === "other" ? unsupported(failure) : failure;
   }
   const releaseRecordLock = tryRecordLock(path);
   let isHeld = true;
@@ -412,14 +416,10 @@ function lockFile(path: string): { release(): void } {
 }
 
 /** The error of a call that some shared folders lack. */
-function featureError(action: string, cause: unknown): HostError {
-  const error = hostError(action, cause);
-  if (!UNSUPPORTED.includes((cause as { code?: string }).code ?? "")) {
-    return error;
-  }
+function unsupported(cause: HostError): HostError {
   return new HostError(
     "unsupported",
-    `${error.message}; its file system does not support that, so use a folder on a local disk, or a Docker volume`,
+    `${cause.message}; its file system does not support that, so use a folder on a local disk, or a Docker volume`,
     { cause },
   );
 }
