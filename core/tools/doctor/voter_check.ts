@@ -1,6 +1,7 @@
 // The check of kq doctor that compares the metadata of a KRaft-style quorum's voters.
 
 import { ConfigSource } from "../../client/admin.ts";
+import { asError } from "../../client/client_error.ts";
 import { controllerMinIsrWarnings } from "../configs/controller_min_isr.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 import { describeVoters, voterDifferences } from "../health/voters.ts";
@@ -30,7 +31,13 @@ export const voterCheck: Check = {
         note: `voter ${id} was not compared: it is ${state}`,
       })),
       // A missing permission or an unreachable broker must not fail the check for a note.
-      ...await minIsrNotes(cluster).catch(() => []),
+      ...await minIsrNotes(cluster).catch((
+        error,
+      ) => [{
+        note: `the controllers' min.insync.replicas was not compared: ${
+          asError(error).message
+        }`,
+      }]),
     ];
   },
 };
