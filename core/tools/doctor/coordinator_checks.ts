@@ -38,7 +38,7 @@ import {
   RESPONSE_TIMEOUT_MS,
   serversOf,
 } from "../health/ensemble_health.ts";
-import { nodesOf } from "../../replication/metadata/failure_domains.ts";
+import { lacksThirdVoter } from "../health/cluster_health.ts";
 
 export const coordinatorChecks: readonly Check[] = [{
   name: "coordinators",
@@ -97,11 +97,8 @@ async function quorumFindings(cluster: ExaminedCluster): Promise<Findings> {
   }
   const { voters, brokers } = await cluster.health();
   if (voters.length === 0) return [];
-  const nodes = nodesOf(
-    brokers.map((each) => ({ ...each, endpoints: [each] })),
-  );
-  // Otherwise the even count costs no failure that the brokers could survive, and may be a step of a change.
-  const isFragile = voters.length === 2 && nodes.length > 2;
+  // Any other even count may be a step of a planned change, and is only a note.
+  const isFragile = lacksThirdVoter({ voters, brokers });
   return even(voters.length).map((finding) =>
     isFragile ? finding : { note: `${finding.what}; ${finding.why}` }
   );

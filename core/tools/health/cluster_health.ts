@@ -27,6 +27,7 @@ import {
 } from "./min_isr_bounds.ts";
 import { hiddenByAcls } from "../access/visibility.ts";
 import { voterFindings } from "./voters.ts";
+import { nodesOf } from "../../replication/metadata/failure_domains.ts";
 import { brokerList } from "../../replication/metadata/replica_logs.ts";
 import {
   CHECK_NETWORK,
@@ -60,7 +61,7 @@ export interface ClusterHealth {
   /** Lost records and logs set aside; waiting does not repair these. */
   readonly dataProblems: readonly string[];
   readonly badReplicas: readonly BadReplica[];
-  /** Why `troubled` and `tolerance` may be too optimistic, one line each. These fail no check. */
+  /** Warnings, such as why `troubled` and `tolerance` may be too optimistic. These fail no check. */
   readonly caveats: readonly string[];
 }
 
@@ -188,10 +189,25 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     ].some((id) => !running.has(id)),
     badReplicas: data.badReplicas,
     caveats: [
+      ...lacksThirdVoter({ brokers, voters })
+        ? [
+          `only nodes ${voters[0].id} and ${
+            voters[1].id
+          } are voters, so the metadata quorum stops if either fails (add a third controller, or read its log to see why it has not joined)`,
+        ]
+        : [],
       ...unchecked.length === 0 ? [] : [uncheckedMinIsrLine(unchecked)],
       ...views.blocked.filter(({ isHarmless }) => isHarmless).map(blockedLine),
     ],
   };
+}
+
+/** Whether the brokers could survive a node failure, but an incomplete quorum does not. */
+export function lacksThirdVoter(
+  { brokers, voters }: Pick<ClusterHealth, "brokers" | "voters">,
+): boolean {
+  return voters.length === 2 &&
+    nodesOf(brokers.map((each) => ({ ...each, endpoints: [each] }))).length > 2;
 }
 
 function survivesAsMany(a: FaultTolerance, b: FaultTolerance): boolean {
