@@ -41,9 +41,18 @@ export const recovery: readonly Check[] = [
     cores: Infinity,
   },
   {
+    name: "all single network faults in the simulator",
+    long: [
+      "scripts/thorough core/testing/scenarios/remedies/table_test.ts --filter=network:",
+      200,
+    ],
+    cores: 1,
+    printsCounts: true,
+  },
+  {
     name: "remedies on real processes",
     short: ["scripts/checks/remedies disk", 20],
-    long: ["scripts/checks/remedies", 120],
+    long: ["scripts/checks/remedies", 480],
     needs: ["root"],
     cores: 1,
     printsCounts: true,
