@@ -149,15 +149,15 @@ spec:
           livenessProbe: {{- include "kq.livenessProbe" . | nindent 12 }}
             failureThreshold: 6
           readinessProbe:
-            # Puts the reason into the pod's events. httpGet and wget would drop the body of a 503.
+            # The second request puts the reason into the pod's events: httpGet and wget drop the body of a 503.
             exec:
               command:
                 - sh
                 - -c
                 - |
-                  reason=$(printf 'GET /readyz?in-sync HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' | nc 127.0.0.1 9404 | tail -n 1)
-                  echo "${reason:-The broker does not respond on port 9404.}"
-                  [ "$reason" = ready ]
+                  wget -qO- 'http://127.0.0.1:9404/readyz?in-sync' 2>/dev/null && exit
+                  printf 'GET /readyz?in-sync HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' | nc 127.0.0.1 9404 | tail -n 1
+                  exit 1
             periodSeconds: {{ (.Values.readinessProbe).periodSeconds | default 5 }}
             timeoutSeconds: {{ (.Values.readinessProbe).timeoutSeconds | default 5 }}
           resources: {{ toJson .Values.resources }}
