@@ -114,8 +114,9 @@ export class Container {
     const words = entrypoint?.length
       ? [...entrypoint, ...command ?? []]
       : [ownEntrypoint, ...command ?? ownCommand];
+    // The program `hostname` rejects underscores, which the name of a container may have.
     const script =
-      'hostname "$1"; mount -t proc -o ro proc "$2/proc"; log=$3; shift 3; exec "$@" >"$log" 2>&1';
+      'echo "$1" >/proc/sys/kernel/hostname; mount -t proc -o ro proc "$2/proc"; log=$3; shift 3; exec "$@" >"$log" 2>&1';
     Deno.writeTextFileSync(`${this.#folder}/log`, "");
     this.exitCode = null;
     this.#process = new Deno.Command("nsenter", {

@@ -16,7 +16,7 @@ import sys
 import threading
 import time
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 TOPIC = "orders"
 TIMEOUT_SECONDS = 120
@@ -98,7 +98,14 @@ def check():
 
 # The first consumer makes the brokers create __consumer_offsets, which must not count as a task's pause.
 first_consumer = new_consumer()
-first_consumer.committed([TopicPartition(TOPIC, 0)], TIMEOUT_SECONDS)
+while True:
+    try:
+        first_consumer.committed([TopicPartition(TOPIC, 0)], TIMEOUT_SECONDS)
+        break
+    except KafkaException as error:
+        if error.args[0].code() != KafkaError.NOT_COORDINATOR:
+            raise
+        time.sleep(0.5)
 first_consumer.close()
 threading.Thread(target=write_steadily, daemon=True).start()
 for line in sys.stdin:

@@ -85,6 +85,7 @@ export class Scene {
       }),
     ];
     this.#load = new LineProcess("the load", command, args);
+    await this.sh("kq wait cluster --healthy --for 2m");
     await this.#checkRecords();
   }
 
