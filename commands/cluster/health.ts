@@ -62,10 +62,17 @@ export default command({
           )
         ) context.note(`warning: ${line}`);
       }
-      return {
-        ...health,
-        dataProblems: await furtherProblems(context, admin, health),
-      };
+      const dataProblems = await furtherProblems(context, admin, health);
+      if (dataProblems.length === 0) return health;
+      const { toleranceWithEnsemble } = await import(
+        "../../core/tools/health/ensemble_health.ts"
+      );
+      const tolerance = await toleranceWithEnsemble(
+        context.host,
+        admin,
+        health,
+      );
+      return { ...health, dataProblems, tolerance };
     });
     for (const line of health.caveats) context.note(`warning: ${line}`);
     const problems = [...health.problems, ...health.dataProblems];

@@ -139,7 +139,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     faultTolerance({
       brokers,
       voters,
-      isQuorumDown,
+      isQuorumDown: isQuorumDown || data.lacksCoordinator,
       partitions,
       minInSync,
       faultyLinks: links.faulty,

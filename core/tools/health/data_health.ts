@@ -28,6 +28,8 @@ interface DataHealth {
   readonly dataProblems: string[];
   /** A broker with a wrong clock serves, so these must not stop a rolling restart. */
   readonly clockProblems: string[];
+  /** Whether no broker has a connection to the coordinator. */
+  readonly lacksCoordinator: boolean;
   readonly badReplicas: BadReplica[];
   /** Internal topics that the controller has yet to replicate to more nodes. */
   readonly growingTopics: ReadonlySet<string>;
@@ -188,6 +190,7 @@ export function judgeDataHealth(
     problems,
     dataProblems,
     clockProblems,
+    lacksCoordinator: cutOff.length > 0 && cutOff.length === brokers.length,
     badReplicas,
     growingTopics,
     maintenanceBrokers:

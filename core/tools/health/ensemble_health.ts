@@ -5,11 +5,18 @@ import {
   parseConnectString,
   serverText,
 } from "../../client/zookeeper/connect_string.ts";
-import { ensembleStatus, serverStatus } from "../../ensemble/server_status.ts";
+import {
+  ensembleStatus,
+  type ServerStatus,
+  serverStatus,
+} from "../../ensemble/server_status.ts";
 import { METADATA_VERSION } from "../../log/metadata_log/feature_levels.ts";
 import type { Address, Host } from "../../platform/host/host.ts";
 import { describeFeatures, featureLevel } from "../../client/admin/features.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
+import { majorityOf } from "../../replication/metadata/quorum_voters.ts";
+import type { ClusterHealth } from "./cluster_health.ts";
+import type { FaultTolerance, Margin } from "./fault_tolerance.ts";
 
 export const CONNECT = "zookeeper.connect";
 export const RESPONSE_TIMEOUT_MS = 3000;
@@ -57,9 +64,7 @@ export async function offlineEnsembleServers(
   if (servers === null) return null;
   // With fewer, there is no quorum without one of them.
   if (servers.length < 3) return [];
-  const statuses = await Promise.all(
-    servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
-  );
+  const statuses = await statusesOf(host, servers);
   if (!ensembleStatus(statuses).hasQuorum) return null;
   return statuses.filter(({ error }) => error !== null).map(({ address }) =>
     `server ${
@@ -67,5 +72,41 @@ export async function offlineEnsembleServers(
     } of the coordinator ensemble is unreachable or not serving (kq coordinator status ${
       servers.map(serverText).join()
     })`
+  );
+}
+
+/** Lowers a cluster's tolerance if servers of its ensemble are down. */
+export async function toleranceWithEnsemble(
+  host: Host,
+  admin: Admin,
+  { tolerance, brokers, voters }: ClusterHealth,
+): Promise<FaultTolerance> {
+  if (voters.length > 0 || !tolerance.nodes?.failureCount) return tolerance;
+  const servers = await configuredServers(admin, brokers[0].id) ?? [];
+  const statuses = await statusesOf(host, servers);
+  const downCount = statuses.filter(({ error }) => error !== null).length;
+  if (downCount === 0) return tolerance;
+  const { hasQuorum, voterCount } = ensembleStatus(statuses);
+  // The ensemble may be closed to this machine.
+  if (!hasQuorum) return tolerance;
+  const count = voterCount ?? servers.length;
+  const failureCount = Math.max(0, count - downCount - majorityOf(count));
+  const lower = (margin: Margin | null): Margin | null =>
+    margin !== null && margin.failureCount > failureCount
+      ? { failureCount, limitedBy: "the coordinator ensemble" }
+      : margin;
+  return {
+    ...tolerance,
+    nodes: lower(tolerance.nodes),
+    domains: lower(tolerance.domains),
+  };
+}
+
+function statusesOf(
+  host: Host,
+  servers: readonly Address[],
+): Promise<ServerStatus[]> {
+  return Promise.all(
+    servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
   );
 }

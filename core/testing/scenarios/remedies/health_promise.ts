@@ -1,5 +1,6 @@
 // Tests health's promise that the cluster survives another failure, by causing that failure.
 
+import { startCoordinator } from "./ensemble_site.ts";
 import type { Site } from "./site.ts";
 
 /** The fields of `kq cluster health --json` that rows read. */
@@ -45,6 +46,8 @@ export async function checkPromise(
     (voters.length > 0 ? await quorumLeader(site) : controllerId);
   await site[end](id);
   await check();
+  // A kill ends every process of the machine.
+  if (end === "kill" && site.coordinators.has(id)) startCoordinator(site, id);
   await site.start(id);
   return true;
 }

@@ -258,9 +258,16 @@ export const nodeRemedies: readonly Remedy[] = [
         HEALTH,
         /server kq3:2181 of the coordinator ensemble .*\((.*)\)/,
       );
+      await operator.reads(
+        HEALTH,
+        /survives 0 more node failures \(limit: the coordinator ensemble/,
+      );
       match(await operator.follows(printed), /kq3:2181/);
       await site.coordinators.get(2)!.stop();
-      await operator.sees(HEALTH, /no connection to the coordinator/);
+      await operator.sees(
+        HEALTH,
+        /no connection to the coordinator.*survives 0 more/s,
+      );
       const status = `kq coordinator status ${ENSEMBLE}`;
       await operator.sees("kq doctor --only coordinators", new RegExp(status));
       for (const id of [2, 3]) startCoordinator(site, id);
