@@ -2,6 +2,7 @@
 
 import { ok } from "node:assert/strict";
 import { startEnsemble } from "./ensemble_site.ts";
+import { checkPromise } from "./health_promise.ts";
 import type { Machines } from "./machines.ts";
 import { Operator } from "./operator.ts";
 import { Site, THREE } from "./site.ts";
@@ -53,6 +54,7 @@ export async function runRemedy(
     }
     await operator.untilSymptomsAreGone();
     await site.checkNewTopic();
+    if (await checkPromise(site)) await site.untilHealthy();
     await site.checkRollingRestart();
     return operator.followed;
   } catch (cause) {
