@@ -84,7 +84,10 @@ const DENIAL_ERRORS: Readonly<Record<ResourceType, ErrorName>> = {
 export class Authorizer {
   readonly #options: AuthorizerOptions;
   readonly #who: ClientIdentity;
-  readonly #decisions = new Map<string, Decisions>();
+  /** By name. A request can name any text as a topic, so topics have a map of their own. */
+  readonly #topicDecisions = new Map<string, Decisions>();
+  /** By `TYPE/NAME`. */
+  readonly #otherDecisions = new Map<string, Decisions>();
   #principal = "";
   #host = "";
   #version = -1;
@@ -176,12 +179,14 @@ export class Authorizer {
     const { access } = this.#options;
     if (access === null) return true;
     this.#renew(access);
-    const key = resourceType === "Topic" ? name : `${resourceType}/${name}`;
-    let decisions = this.#decisions.get(key);
+    const isTopic = resourceType === "Topic";
+    const cache = isTopic ? this.#topicDecisions : this.#otherDecisions;
+    const key = isTopic ? name : `${resourceType}/${name}`;
+    let decisions = cache.get(key);
     if (decisions === undefined) {
-      if (this.#decisions.size >= CACHED_DECISIONS_MAX) this.#decisions.clear();
+      if (cache.size >= CACHED_DECISIONS_MAX) cache.clear();
       decisions = { known: 0, allowed: 0, logged: 0 };
-      this.#decisions.set(key, decisions);
+      cache.set(key, decisions);
     }
     const bit = 1 << operations[operation];
     if ((decisions.known & bit) === 0) {
@@ -249,7 +254,8 @@ export class Authorizer {
     this.#version = book.version;
     this.#principal = principal;
     this.#host = plainAddress(peerHost);
-    this.#decisions.clear();
+    this.#topicDecisions.clear();
+    this.#otherDecisions.clear();
   }
 }
 
