@@ -2,6 +2,7 @@
 // members is checked when it fetches its offsets, before its next commit hides the gap,
 // and once a minute.
 
+import { ClassicGroup } from "../../../coordinators/groups/classic/classic_group.ts";
 import type { ClusterEvent } from "../../../platform/base/event_kinds.ts";
 import { logEvent } from "../../../platform/base/events.ts";
 import { sum } from "../../../platform/base/sum.ts";
@@ -62,16 +63,18 @@ export class UnreadRecords {
     const group = shard?.state.groups.get(groupId);
     if (!shard?.isActive || group === undefined || group.isEmpty) return;
     this.#checked.add(group.groupId);
+    let isSubscribed: ((topic: string) => boolean) | undefined;
     for (const [topic, offsets] of shard.state.offsets.of(groupId)) {
-      let isSubscribed: boolean | undefined;
       for (const [partition, { offset }] of offsets) {
         const committed = Number(offset);
         const start = partitions.find(topic, partition)?.log?.earliestOffset ??
           Infinity;
         if (committed < 0 || start <= committed + MARKER_COUNT) continue;
         if (this.#positions.length >= POSITIONS_MAX) return;
-        isSubscribed ??= group.isSubscribedTo(topic);
-        if (isSubscribed) {
+        isSubscribed ??= group instanceof ClassicGroup
+          ? group.subscriptionFilter()
+          : (name) => group.isSubscribedTo(name);
+        if (isSubscribed(topic)) {
           this.#positions.push({
             group: group.groupId,
             topic,

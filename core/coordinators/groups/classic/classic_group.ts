@@ -250,10 +250,15 @@ export class ClassicGroup implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    if (this.members.size === 0) return false;
+    return this.subscriptionFilter()(topic);
+  }
+
+  /** `isSubscribedTo` for many topics. It decodes the members' subscriptions only once. */
+  subscriptionFilter(): (topic: string) => boolean {
+    if (this.members.size === 0) return () => false;
     const topics = subscribedTopics(this);
-    if (topics === null) return this.protocolType === CONSUMER_PROTOCOL_TYPE;
-    return topics.has(topic);
+    return (topic) =>
+      topics?.has(topic) ?? this.protocolType === CONSUMER_PROTOCOL_TYPE;
   }
 
   offsetExpiry(): OffsetExpiry | null {
