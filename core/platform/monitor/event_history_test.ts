@@ -59,6 +59,30 @@ Deno.test("a host that varies its errors leaves the log's rate limit to other ho
   deepStrictEqual(lines, [...Array(10).fill("flood"), "other"]);
 });
 
+Deno.test("one user's denials cause at most 100 events in a second", () => {
+  const { history, logger, time } = server();
+  const deny = (principal: string, resource: string): void =>
+    logger("Denied", {
+      audit: {
+        principal,
+        address: "a",
+        client: null,
+        action: "authorize",
+        resource,
+        after: { operation: "Describe", resourceType: "Topic" },
+        result: "TOPIC_AUTHORIZATION_FAILED",
+      },
+    });
+  for (let i = 0; i < 1000; i++) deny("User:alice", `t${i}`);
+  deny("User:bob", "other");
+  time.nowMs += 1000;
+  deny("User:alice", "later");
+  deepStrictEqual(
+    history.entries("access").slice(99).map(({ event }) => event.topic),
+    ["t99", "other", "later"],
+  );
+});
+
 Deno.test("a flood drops only its own events", () => {
   const { history, time } = server();
   const event = (

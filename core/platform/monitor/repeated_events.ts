@@ -13,9 +13,8 @@ const LINES_PER_SOURCE_MAX = 10;
 export class RepeatedEvents {
   /** By a hash of the repeat key, which keeps the entries small. Oldest first. */
   readonly #logged = new Map<number, { atMs: number; heldCount: number }>();
-  /** The lines of the current second, by kind and host. */
-  readonly #lineCounts = new Map<string, number>();
-  #secondEndMs = -Infinity;
+  /** By kind and host. */
+  readonly #lines = new SourceLimit(LINES_PER_SOURCE_MAX);
 
   /** @returns How many events a line stands for now; 0 if the event is not to be logged. */
   admit(event: ClusterEvent, nowMs: number): number {
@@ -38,14 +37,29 @@ export class RepeatedEvents {
   }
 
   #takeLine({ kind, client }: ClusterEvent, nowMs: number): boolean {
-    if (client === undefined) return true;
-    if (nowMs >= this.#secondEndMs || this.#lineCounts.size >= ENTRIES_MAX) {
+    return client === undefined ||
+      this.#lines.take(`${kind} ${client.host}`, nowMs);
+  }
+}
+
+/** Limits how often each source may do something in a second. */
+export class SourceLimit {
+  readonly #countMax: number;
+  readonly #counts = new Map<string, number>();
+  #secondEndMs = -Infinity;
+
+  constructor(countMax: number) {
+    this.#countMax = countMax;
+  }
+
+  /** Counts one more. @returns Whether the source is within its limit. */
+  take(source: string, nowMs: number): boolean {
+    if (nowMs >= this.#secondEndMs || this.#counts.size >= ENTRIES_MAX) {
       this.#secondEndMs = nowMs + SECOND_MS;
-      this.#lineCounts.clear();
+      this.#counts.clear();
     }
-    const source = `${kind} ${client.host}`;
-    const count = (this.#lineCounts.get(source) ?? 0) + 1;
-    this.#lineCounts.set(source, count);
-    return count <= LINES_PER_SOURCE_MAX;
+    const count = (this.#counts.get(source) ?? 0) + 1;
+    this.#counts.set(source, count);
+    return count <= this.#countMax;
   }
 }

@@ -16,7 +16,10 @@ import type { AuditEvent } from "../base/audit_event.ts";
 import type { ClusterEvent } from "../base/event_kinds.ts";
 import { boundedEvent } from "../base/events.ts";
 import { eventOfAudit } from "./audit_events.ts";
-import { RepeatedEvents } from "./repeated_events.ts";
+import { RepeatedEvents, SourceLimit } from "./repeated_events.ts";
+
+/** For one principal and host. A single request can be denied for many thousands of names. */
+const DENIAL_EVENTS_PER_SECOND_MAX = 100;
 
 /** Per logger and level; excess lines are counted, not written. */
 const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };
@@ -28,6 +31,7 @@ export class ServerLog {
   /** Gets every event, whatever the log levels. */
   onEvent: ((event: ClusterEvent) => void) | null = null;
   readonly #repeats = new RepeatedEvents();
+  readonly #denials = new SourceLimit(DENIAL_EVENTS_PER_SECOND_MAX);
   readonly #clock: Clock;
   readonly #write: Logger;
   readonly #seconds = new Map<string, { startMs: number; lineCount: number }>();
@@ -105,6 +109,13 @@ export class ServerLog {
 
   #keepEvent({ audit, event }: LineFacts): void {
     if (this.onEvent === null) return;
+    if (
+      audit?.action === "authorize" &&
+      !this.#denials.take(
+        `${audit.address} ${audit.principal}`,
+        this.#clock.monotonicMs(),
+      )
+    ) return;
     // A failed login may have two lines, but always has one audit event.
     const kept = audit
       ? eventOfAudit(audit)
