@@ -2,19 +2,18 @@
 // repeated command continues where an interrupted one stopped.
 
 import { brokerList } from "../../replication/metadata/replica_logs.ts";
-import type { Voter } from "../health/quorum_health.ts";
 import { leaderlessOf, leaderlessText } from "../reassignment/leaderless.ts";
 import {
   isOnline,
   knownBrokers,
   type Placement,
 } from "../reassignment/placement.ts";
-import { quorumLoss } from "./voter_removal.ts";
+import { type ProbedVoter, quorumLoss } from "./voter_removal.ts";
 
 export interface RemovalFacts {
   readonly placement: Placement;
   /** Empty with a coordinator ensemble. */
-  readonly voters: readonly Voter[];
+  readonly voters: readonly ProbedVoter[];
   readonly isQuorumDynamic: boolean;
   /** The brokers that are registered but offline; `null` if the cluster cannot list them. */
   readonly fencedIds: readonly number[] | null;

@@ -20,18 +20,28 @@ import { ifAvailable } from "../topics/replica_status.ts";
 
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
 
+export interface ProbedVoter extends Voter {
+  /** The running voters that it cannot connect to, and that cannot connect to it. */
+  readonly cutFrom: readonly number[];
+}
+
 /** Also asks the voters themselves, because the leader's report shows a stop only after seconds. */
-export async function probeVoters(admin: Admin): Promise<Voter[]> {
-  const { absent, brokerId } = await voterFindings(admin);
+export async function probeVoters(admin: Admin): Promise<ProbedVoter[]> {
+  const { absent, blocked, brokerId } = await voterFindings(admin);
+  const unreachedBy = (id: number): number[] =>
+    blocked.filter(({ nodeId }) => nodeId === id).map(({ voterId }) => voterId);
   return (await readVoters(admin, brokerId)).map((voter) => ({
     ...voter,
     isOnline: voter.isOnline && !absent.includes(voter.id),
+    cutFrom: unreachedBy(voter.id).filter((id) =>
+      unreachedBy(id).includes(voter.id)
+    ),
   }));
 }
 
 /** Why the quorum would not survive without these voters; `null` if it would. */
 export function quorumLoss(
-  voters: readonly Voter[],
+  voters: readonly ProbedVoter[],
   ids: readonly number[],
 ): string | null {
   const remaining = voters.filter(({ id }) => !ids.includes(id));
@@ -45,10 +55,23 @@ export function quorumLoss(
     id
   );
   return remaining.length - offline.length >= majorityOf(remaining.length)
-    ? null
+    ? cutProblem(remaining)
     : `A majority of the remaining voters must be running (offline: ${
       offline.join(", ")
     }); start or remove the offline voters first.`;
+}
+
+/** A quorum needs a leader that reaches a majority. */
+function cutProblem(voters: readonly ProbedVoter[]): string | null {
+  const online = voters.filter(({ isOnline }) => isOnline);
+  const canLead = ({ cutFrom }: ProbedVoter): boolean =>
+    online.filter(({ id }) => !cutFrom.includes(id)).length >=
+      majorityOf(voters.length);
+  return online.some(canLead)
+    ? null
+    : `The remaining voters ${
+      online.map(({ id }) => id).join(", ")
+    } cannot all reach each other, so they could not elect a leader; repair the links that kq cluster health names first.`;
 }
 
 /** @returns The error of the response, or `null`. */
