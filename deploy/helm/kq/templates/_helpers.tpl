@@ -95,12 +95,12 @@ super.users: "User:{{ include "kq.nodeUser" . }}{{ range .Values.scram.superUser
 {{- end }}
 {{- end -}}
 
-{{/* The kubelet can reach the HTTP port only if it is open to other pods. */}}
+{{/* The kubelet can reach the HTTP port only if it is open to other pods. Without -Y off, BusyBox's wget uses http_proxy, despite no_proxy. */}}
 {{- define "kq.livenessProbe" -}}
 {{- if .Values.metrics.enabled -}}
 httpGet: { path: /livez, port: http }
 {{- else -}}
-exec: { command: [wget, -qO-, "http://127.0.0.1:9404/livez"] }
+exec: { command: [wget, -Y, "off", -qO-, "http://127.0.0.1:9404/livez"] }
 {{- end }}
 timeoutSeconds: 5
 {{- end -}}

@@ -32,6 +32,8 @@ const USUAL_VALUES = {
   priorityClassName: "brokers",
   networkPolicy: { enabled: true, allowExternal: false },
   metrics: { enabled: true },
+  // The probes must not use it.
+  env: [{ name: "http_proxy", value: "http://127.0.0.1:9" }],
   extraVolumes: [{ name: "extra", secret: { secretName: "extra" } }],
   extraVolumeMounts: [{ name: "extra", mountPath: "/etc/extra" }],
 };
