@@ -6,7 +6,7 @@ set -euo pipefail
 group=$1 topic=$2 time=$3
 
 kq wait group "$group" --empty --for 1m
-kq offset export "$group" --topic "$topic" --with-metadata
+kq offset export "$group" --topic "$topic"
 # Prints the partition, and its new and old offset. It fails if any partition cannot be reset, so that none is.
 plan() {
   kq offset reset "$group" --topic "$topic" "$@" --dry-run -o csv |

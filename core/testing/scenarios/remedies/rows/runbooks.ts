@@ -48,7 +48,11 @@ export const runbookRemedies: readonly Remedy[] = [
   }, "nodes.md"),
   runbook("replay.sh", async (site, operator) => {
     await site.kq("consume orders --group billing --until-end");
-    await operator.follows("replay.sh billing orders 2024-05-01T12:00Z");
+    const before = await site.kq("offset export billing");
+    const output = await operator.follows(
+      "replay.sh billing orders 2024-05-01T12:00Z",
+    );
+    equal(output.match(/^orders,.*\n?/gm)?.join("").trim(), before.trim());
     equal(await site.kq("offset export billing"), "orders,0,0\norders,1,0\n");
   }),
   runbook("resize-topic.sh", async (site, operator) => {
