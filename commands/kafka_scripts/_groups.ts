@@ -96,10 +96,12 @@ const CONNECTION = keysOf(serverFlags);
 const TARGETS = keysOf(TARGET_FLAGS);
 /** The tables of `--describe`, by precedence. */
 const VIEWS = ["members", "state", "offsets"] as const;
-const RESET_ADVICE = "to move offsets, use --reset-offsets";
 
 const NOT_FOR_DELETION = [
-  [TARGETS, RESET_ADVICE],
+  [
+    ["from-file"],
+    "offsets that the file does not name would be deleted too; to set offsets, use --reset-offsets",
+  ],
   [["export"], "nothing would be saved; run kq offset export first"],
   [
     ["members"],
@@ -141,7 +143,7 @@ function checkCombinations(context: CommandContext, flags: GroupFlags): void {
       flags,
       TARGETS,
       "without --reset-offsets",
-      "no offset would change",
+      "no offset would be reset",
     );
   }
   if (flags.delete && flags["all-groups"]) {

@@ -78,6 +78,10 @@ Deno.test("a flag that must not be ignored fails the script before any change", 
         ],
         ["consumer-groups --delete --group g --topic t", /--delete-offsets/],
         ["consumer-groups --delete --group g --dry-run", /kq group delete/],
+        [
+          "consumer-groups --delete --group g --to-earliest --execute",
+          /--reset-offsets/,
+        ],
         ["consumer-groups --delete --group x --all-groups", /every group/],
         [
           "consumer-groups --delete-offsets --group g --topic t --dry-run",
@@ -131,6 +135,10 @@ Deno.test("a script whose result is right without a flag runs, and names only th
         ],
         ["topics --delete --topic v --if-exists"],
         ["consumer-groups --describe --group g --state --members", "--state"],
+        [
+          "consumer-groups --delete-offsets --group g --topic u --to-earliest",
+          "--to-earliest",
+        ],
         ["consumer-groups --delete --group g --execute", "--execute"],
         [`${ADD} --producer --operation Write`, "--operation"],
         [`${ADD} --producer --group g`, "--group"],

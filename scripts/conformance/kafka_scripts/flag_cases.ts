@@ -145,18 +145,7 @@ export const FILES: Readonly<Record<string, string>> = {
 /** Flags by `SCRIPT ACTION`. */
 export type Pairs = Readonly<Record<string, readonly string[]>>;
 
-const RESET = [
-  "to-earliest",
-  "to-latest",
-  "to-current",
-  "to-offset",
-  "to-datetime",
-  "by-duration",
-  "shift-by",
-  "from-file",
-  "dry-run",
-  "export",
-];
+const RESET = ["from-file", "dry-run", "export"];
 
 /** Kafka ignores the flag, and so changes more or less than was asked. */
 export const ONLY_KQ_REJECTS: Pairs = {
