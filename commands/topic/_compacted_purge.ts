@@ -3,6 +3,7 @@
 // delete records that the purge keeps, above all if the command is killed halfway.
 
 import type { Admin } from "../../core/client/admin.ts";
+import type { RecordsToDelete } from "../../core/client/admin/partitions.ts";
 import {
   type ConfigChange,
   ConfigResourceType,
@@ -61,12 +62,12 @@ export async function checkPolicyChange(
   }
 }
 
-/** Calls `deleteRecords` while the compacted topics allow it. */
+/** Like `deleteRecords`, also for the compacted topics among the targets. */
 export async function purgeRecords(
   context: CommandContext,
   admin: Admin,
+  targets: readonly RecordsToDelete[],
   compacted: Compacted,
-  deleteRecords: () => ReturnType<Admin["deleteRecords"]>,
 ): ReturnType<Admin["deleteRecords"]> {
   try {
     for (const name of compacted.keys()) {
@@ -77,7 +78,7 @@ export async function purgeRecords(
     }
     const deadlineMs = admin.cluster.deadline();
     for (let attempt = 1;; attempt++) {
-      const results = await deleteRecords();
+      const results = await admin.deleteRecords(targets);
       // Leaders learn of the new policy a moment later.
       const isEarly = results.some(({ topic, error }) =>
         compacted.has(topic) && error instanceof KafkaError &&

@@ -25,13 +25,17 @@ interface Purge {
   readonly bounds: ReadonlyMap<string, DeletableBounds>;
   /** What the targets were resolved from; `latest` for those of a file. */
   readonly expression: OffsetExpression;
+  /** One round of deletions. It leaves nothing to clean up, because the user may interrupt the wait for the next. */
+  readonly deleteRecords: (
+    targets: readonly RecordsToDelete[],
+  ) => Promise<PartitionResult<number>[]>;
 }
 
 /** Like `deleteRecords`. A partition that keeps any of the records has an error. */
 export async function deleteWhenReplicated(
   context: CommandContext,
   admin: Admin,
-  { targets, bounds, expression }: Purge,
+  { targets, bounds, expression, deleteRecords }: Purge,
 ): Promise<PartitionResult<number>[]> {
   const first = targets.map((each) => ({
     ...each,
@@ -40,7 +44,7 @@ export async function deleteWhenReplicated(
       bounds.get(partitionKey(each))!.end ?? Infinity,
     ),
   }));
-  const results = await admin.deleteRecords(first);
+  const results = await deleteRecords(first);
   const waiting = new Map(
     targets.filter(({ beforeOffset }, index) =>
       results[index].error === null && first[index].beforeOffset < beforeOffset
@@ -67,7 +71,7 @@ export async function deleteWhenReplicated(
     }
     const ready = await replicatedOf(admin, [...waiting.values()], limit);
     if (ready.length === 0) continue;
-    for (const result of await admin.deleteRecords(ready)) {
+    for (const result of await deleteRecords(ready)) {
       waiting.delete(partitionKey(result));
       later.set(partitionKey(result), result);
     }

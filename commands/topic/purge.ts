@@ -5,10 +5,7 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import {
-  type OffsetExpression,
-  parseOffset,
-} from "../../core/tools/cli/expressions/offset_expression.ts";
+import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
@@ -142,12 +139,11 @@ export default command({
           : each
       );
       if (listed !== null && before !== undefined) {
-        checkAgreement(
-          context,
-          targets,
-          await resolve(),
-          flags.all ? "--all" : `--before ${before}`,
-          expression,
+        if (expression.kind !== "latest") {
+          checkLimit(targets, await resolve(), bounds, `--before ${before}`);
+        }
+        context.note(
+          "warning: --before and --all have no effect with --offset-json-file",
         );
       }
       const names = [...new Set(targets.map(({ topic }) => topic))];
@@ -196,17 +192,13 @@ export default command({
           error: errors[index],
           value: null,
         }))
-        : await purgeRecords(
-          context,
-          admin,
-          compacted,
-          () =>
-            deleteWhenReplicated(context, admin, {
-              targets,
-              bounds,
-              expression,
-            }),
-        );
+        : await deleteWhenReplicated(context, admin, {
+          targets,
+          bounds,
+          expression,
+          deleteRecords: (some) =>
+            purgeRecords(context, admin, some, compacted),
+        });
       await printRows(context.out, flags.output, {
         columns: [
           { field: "topic" },
@@ -233,27 +225,22 @@ export default command({
     }),
 });
 
-/** @throws {UsageError} If a flag names other records than the offset file. */
-function checkAgreement(
-  context: CommandContext,
+/** @throws {UsageError} If the offset file deletes records that the flag keeps. */
+function checkLimit(
   listed: readonly RecordsToDelete[],
   flagged: readonly RecordsToDelete[],
+  bounds: ReadonlyMap<string, DeletableBounds>,
   flag: string,
-  { kind }: OffsetExpression,
 ): void {
   for (const [index, { topic, partition, beforeOffset }] of listed.entries()) {
     const other = flagged[index].beforeOffset;
-    if (beforeOffset === other || (beforeOffset < 0 && kind === "latest")) {
-      continue;
-    }
+    const { end } = bounds.get(partitionKey({ topic, partition }))!;
+    if ((beforeOffset < 0 ? end ?? Infinity : beforeOffset) <= other) continue;
     throw new UsageError(
       `${flag} means offset ${other} of ${topic}:${partition}, but --offset-json-file has ${beforeOffset}; ` +
         `drop ${flag}, or name the topics instead of the file. Nothing was deleted`,
     );
   }
-  context.note(
-    "warning: --before and --all have no effect with --offset-json-file",
-  );
 }
 
 /** Brokers acknowledge a purge without waiting for offline replicas. */

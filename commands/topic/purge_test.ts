@@ -49,6 +49,19 @@ for (
     }));
 }
 
+Deno.test("a compacted topic keeps its settings if the purge is interrupted while it waits", () =>
+  CommandCluster.run(async (cluster) => {
+    await failOver(cluster, " -c cleanup.policy=compact");
+    const settings = () => cluster.kq("kafka-configs.sh --describe --topic t");
+    const before = await settings();
+    const stop = cluster.startInBackground(
+      "topic purge t --all --compacted --yes",
+    );
+    await cluster.sleep(10_000);
+    match((await stop()).stderr, /waiting until the last records/);
+    equal(await settings(), before);
+  }));
+
 Deno.test("purged records stay deleted if their only broker is killed at once", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.kq("topic create t --replica-assignment 2");
@@ -60,12 +73,16 @@ Deno.test("purged records stay deleted if their only broker is killed at once", 
     equal(Number(await cluster.kq("consume t --count")), 4);
   }));
 
-Deno.test("a flag that disagrees with the offset file deletes nothing", () =>
+Deno.test("an offset file must not delete records that --before keeps", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.fill("t");
     writeOffsets(cluster, 2);
     for (
-      const [flag, exitCode, count] of [["--before 1", 2, 3], ["--all", 2, 3], [
+      const [flag, exitCode, count] of [["--before 1", 2, 3], ["--all", 0, 1], [
+        "--before 3",
+        0,
+        1,
+      ], [
         "--before 2",
         0,
         1,
