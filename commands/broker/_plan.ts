@@ -19,7 +19,9 @@ import {
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { joinUndos, type Undo } from "../../core/tools/change/undo.ts";
 import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
-import { errorText } from "../../core/tools/cli/item_errors.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { errorText, nameList } from "../../core/tools/cli/item_errors.ts";
 import { configUndo } from "../../core/tools/configs/config_undo.ts";
 import {
   cordonableBrokers,
@@ -151,17 +153,42 @@ export async function planUndo(
   ]);
 }
 
-/** Elects these brokers where they are the preferred leader, which an interrupted call has left undone. */
+/**
+ * Elects the preferred leaders that an interrupted call or a failover has left as followers.
+ * A demoted broker is not a preferred leader.
+ *
+ * @param options.plan Its partitions are left out, because they get an election after their reassignment.
+ */
 export async function finishEarlierElections(
+  context: CommandContext,
   admin: Admin,
-  { partitions, maintenance }: Placement,
-  ids: readonly number[],
+  { partitions, maintenance, removed }: Placement,
+  { plan, isDryRun }: {
+    readonly plan?: MovePlan;
+    readonly isDryRun?: boolean;
+  } = {},
 ): Promise<void> {
+  const planned = new Set(plan?.moves.map(partitionKey));
+  const excluded = [...maintenance.ids, ...removed.ids];
   const due = partitions.filter(({ replicas: [first], leader, isr, isFixed }) =>
     !isFixed && leader !== first && isr.includes(first) &&
-    ids.includes(first) && !maintenance.ids.includes(first)
-  );
-  if (due.length > 0) await admin.electLeaders("preferred", due);
+    !excluded.includes(first)
+  ).filter((each) => !planned.has(partitionKey(each)));
+  if (due.length === 0) return;
+  if (isDryRun) {
+    return noteDryRun(
+      context,
+      `elect the preferred leaders of ${nameList(due.map(partitionKey))}`,
+    );
+  }
+  const elected = (await admin.electLeaders("preferred", due)).filter((
+    { error },
+  ) => error === null);
+  if (elected.length > 0) {
+    context.note(
+      `elected the preferred leaders of ${nameList(elected.map(partitionKey))}`,
+    );
+  }
 }
 
 /** Removes the throttles that a detached or interrupted call has left on Apache Kafka. A failure is only a warning. */

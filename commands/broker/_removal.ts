@@ -25,10 +25,7 @@ import {
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
-import {
-  isOnline,
-  knownBrokers,
-} from "../../core/tools/reassignment/placement.ts";
+import { isOnline } from "../../core/tools/reassignment/placement.ts";
 import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { runningBrokers, withFurtherBrokers } from "./_node_brokers.ts";
 import { Effects } from "../../core/tools/change/effects.ts";
@@ -197,6 +194,10 @@ async function preview(
     await changeMark(admin, { mark: "removed", ids, isSet: true }, true);
   }
   await previewPlan(context, admin, plan, flags);
+  await finishEarlierElections(context, admin, facts.placement, {
+    plan,
+    isDryRun: true,
+  });
   for (const step of removalSteps(facts, removal)) {
     noteDryRun(context, describeStep(step));
   }
@@ -262,11 +263,7 @@ async function runStep(
     case "move": {
       const isKq = remembersRemovals(facts) ||
         await setAcceptsReplicas(admin, ids, false, effects);
-      await finishEarlierElections(
-        admin,
-        placement,
-        knownBrokers(placement).filter((id) => !ids.includes(id)),
-      );
+      await finishEarlierElections(context, admin, placement, { plan });
       const moved = await moveReplicasOff(context, admin, {
         ids,
         successors,

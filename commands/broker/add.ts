@@ -35,10 +35,7 @@ import {
 } from "../../core/tools/reassignment/execute.ts";
 import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
-import {
-  knownBrokers,
-  readPlacement,
-} from "../../core/tools/reassignment/placement.ts";
+import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 import { brokersArgument, runningBrokers } from "./_node_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";
@@ -110,9 +107,12 @@ export default command({
         confirm: () => context.stopIfIncomplete(),
         run: async (isDryRun, effects) => {
           if (isDryRun) {
-            return await previewPlan(context, admin, addition.plan, {
-              ...flags,
-              rate,
+            const { plan } = addition;
+            await previewPlan(context, admin, plan, { ...flags, rate });
+            if (flags.detach) return;
+            return await finishEarlierElections(context, admin, placement, {
+              plan,
+              isDryRun,
             });
           }
           const isKq = await setAcceptsReplicas(admin, ids, true, effects);
@@ -146,8 +146,11 @@ export default command({
           }
           if (exitCode === ExitCode.DONE && !flags.detach) {
             await awaitGrowth(context, admin, ids[0]);
-            const grown = await readPlacement(admin);
-            await finishEarlierElections(admin, grown, knownBrokers(grown));
+            await finishEarlierElections(
+              context,
+              admin,
+              await readPlacement(admin),
+            );
           }
           for (const id of rejoin.ids) {
             const task = await awaitVoter(admin, id);

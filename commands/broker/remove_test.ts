@@ -218,7 +218,16 @@ Deno.test("replace elects the leaders of moves that ended after an interruption"
       ),
     ];
     ok((await leaders()).some((id) => id !== 5));
-    await kq("broker replace 3 5");
+    for (const line of ["add 5", "replace 3 5"]) {
+      match(
+        (await kq(`broker ${line} --dry-run`)).stderr,
+        /would elect the preferred leaders of .*wide-/,
+      );
+    }
+    match(
+      (await kq("broker replace 3 5")).stderr,
+      /elected the preferred leaders of .*wide-/,
+    );
     deepEqual(await leaders(), [5]);
   }));
 
