@@ -96,8 +96,7 @@ export default command({
       if (flags["dry-run"]) {
         return await preview(context, client, { path, mode, data }, flags);
       }
-      if (flags.parents) {
-        await makeParents(client, path);
+      if (flags.parents && await makeParents(client, path)) {
         warnIgnored(
           context,
           flags,
@@ -196,17 +195,21 @@ function parentsOf(path: string): string[] {
   return parts.map((_, index) => `/${parts.slice(0, index + 1).join("/")}`);
 }
 
+/** @returns Whether any parent was missing. */
 async function makeParents(
   client: ZooKeeperClient,
   path: string,
-): Promise<void> {
+): Promise<boolean> {
+  let hasCreated = false;
   for (const parent of parentsOf(path)) {
     try {
       await client.create({ path: parent, data: null, mode: "persistent" });
+      hasCreated = true;
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS")) throw error;
     }
   }
+  return hasCreated;
 }
 
 async function print(
