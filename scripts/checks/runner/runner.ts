@@ -40,6 +40,8 @@ const PORT_RANGES = [
 ];
 /** The time that a stopped check has to remove its mounts and namespaces. */
 const CLEANUP_MS = 10_000;
+/** Linux may share the CPU among sessions first, and each check is a session. */
+const SET_GROUP_PRIORITY = "nice 2>/dev/null >/proc/self/autogroup";
 const LABELS = { passed: "ok  ", failed: "FAIL", skipped: "skip" };
 
 export function coresOf({ check }: Job): number {
@@ -172,7 +174,9 @@ export class Runner {
         job.check.isBackground ? "5" : "0",
         "bash",
         "-c",
-        `exec >"$0" 2>&1; export -n SEED OUT; ${job.check[job.form]![0]}`,
+        `${SET_GROUP_PRIORITY}; exec >"$0" 2>&1; export -n SEED OUT; ${
+          job.check[job.form]![0]
+        }`,
         results.pathOf(job, "running"),
       ],
       env: { KQ: resolve("dist/kq"), ...env },
