@@ -1,5 +1,6 @@
 // kq cluster events
 
+import type { EventRecord } from "../../core/broker/features/console/rows.ts";
 import {
   asError,
   isNetworkFailure,
@@ -7,6 +8,7 @@ import {
 } from "../../core/client/client_error.ts";
 import type { Cluster } from "../../core/client/cluster.ts";
 import { EVENT_KINDS } from "../../core/platform/base/event_kinds.ts";
+import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import {
   connectionFlags,
@@ -135,6 +137,9 @@ export default command({
       const print = eventPrinter(context.out, flags.output, follow);
       await print(shown);
       if (shown.length === 0 && !follow) context.note("no events found");
+      if (client !== undefined && !follow) {
+        noteClientFilter(context, client, shown);
+      }
       noteHistories(context, reader, sinceMs);
       if (follow) {
         await keepPrinting(
@@ -199,6 +204,28 @@ async function keepPrinting(
   }
 }
 
+/** Says where to look next if `--client` may have filtered out the cause. */
+function noteClientFilter(
+  { note }: CommandContext,
+  client: string,
+  shown: readonly EventRecord[],
+): void {
+  if (shown.length === 0) {
+    note(
+      "note: slow writes, failovers and failed logins have no client id; try --topic or --kind access instead of --client",
+    );
+  } else if (
+    shown.some(({ kind, transactionalId }) =>
+      kind === "producer-fenced" && transactionalId !== null &&
+      transactionalId !== client
+    )
+  ) {
+    note(
+      "note: to see why a producer was fenced, pass its transactional id to --client",
+    );
+  }
+}
+
 function noteHistories(
   { note }: CommandContext,
   reader: EventReader,
@@ -250,9 +277,11 @@ function kindsOf(name: string): string[] {
     name === kind || name === area
   ).map(([kind]) => kind);
   if (kinds.length > 0) return kinds;
+  const areas = new Set(Object.values(EVENT_KINDS).map(({ area }) => area));
+  const names = [...areas, ...Object.keys(EVENT_KINDS)];
   throw new UsageError(
-    `--kind: expected an area or one of ${
-      Object.keys(EVENT_KINDS).join(", ")
-    }, got ${JSON.stringify(name)}`,
+    `--kind: expected an area or a kind of event, got ${JSON.stringify(name)}${
+      didYouMean(name, names) || `; choose from ${names.join(", ")}`
+    }`,
   );
 }

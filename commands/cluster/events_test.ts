@@ -194,6 +194,30 @@ Deno.test("filters, pages, formats and --follow", () =>
     equal(stderr.match(/broker 3 are missing/g)?.length, 1);
   }));
 
+Deno.test("a filter that misses the cause says what to try next", () =>
+  withThreeNodes(async ({ kq, world }) => {
+    const { logger } = world.broker(1);
+    const event = { cause: "c", transactionalId: "tx" };
+    logEvent(logger, { ...event, kind: "transaction-timeout" });
+    logEvent(logger, {
+      ...event,
+      kind: "producer-fenced",
+      client: { host: "10.0.0.9", clientId: "app" },
+    });
+    for (
+      const [flags, exitCode, advice] of [
+        ["--client app", 0, /pass its transactional id to --client/],
+        ["--client other", 0, /no events found\n.*try --topic/],
+        ["--kind rebalanse", 2, /did you mean "rebalance"\?/],
+        ["--kind group", 2, /did you mean "groups"\?/],
+        ["--kind xyzzy", 2, /choose from cluster, .*, rebalance, /],
+      ] as const
+    ) match((await kq(`cluster events ${flags}`, { exitCode })).stderr, advice);
+    const { stdout, stderr } = await kq("cluster events --client tx");
+    match(stdout, /transaction-timeout.*\n.*producer-fenced/);
+    doesNotMatch(stderr, /--client/);
+  }));
+
 Deno.test("a failover of 2,000 partitions takes a few lines, and each topic can be found", () =>
   withThreeNodes(async ({ kq, world }) => {
     const names = Array.from({ length: 100 }, (_, i) => `t${i}`);
