@@ -1,7 +1,7 @@
 // Runs the guide to changing an ensemble on simulated machines, and follows each plan that it shows.
 // With KQ_REFRESH=1, it writes the commands' output to the page.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 import { followPlan } from "../../core/testing/scenarios/ensemble_plans/operator.ts";
 import {
@@ -18,12 +18,16 @@ const MEMBER_ID = 3;
 Deno.test(`the plans of ${PAGE} are current, and keep the quorum`, async () => {
   await loadLazyModules();
   const page = read(PAGE);
+  const steps = stepsOf(page).filter(({ checkedBy }) =>
+    checkedBy === "scripts/docs/ensemble_guide_test.ts"
+  );
+  ok(steps.length > 0);
   const outputs = new Map<Step, string[]>();
   const machines = new SimMachines(1, false);
   await machines.terminal.run(async () => {
     await machines.create([1, 2, 3], RECONFIG_SETTINGS);
     await machines.whileWriting(async () => {
-      for (const step of stepsOf(page)) {
+      for (const step of steps) {
         const argv = step.command.split(" ").slice(1);
         const { exitCode, stdout, stderr } = await machines.kqOn(
           MEMBER_ID,

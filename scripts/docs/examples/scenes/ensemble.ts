@@ -1,4 +1,4 @@
-// What the examples of docs/start/coordinator.md assume.
+// What the examples of docs/operate/ensemble.md assume.
 
 import { freePorts } from "../../../../core/testing/free_ports.ts";
 import { waitUntil } from "../../../../core/testing/wait_until.ts";
@@ -8,20 +8,20 @@ import type { Shell } from "../shell.ts";
 
 export async function scene(shell: Shell): Promise<void> {
   const [, file] = /```properties\n(.*?)```/s.exec(
-    read("docs/start/coordinator.md"),
+    read("docs/operate/ensemble.md"),
   )!;
   // Any server may win the election.
   shell.masks.push(/led by \S+|(leader|follower) .*/g);
   const ids = [1, 2, 3];
   for (const id of ids) {
-    shell.addresses.set(`kq${id}:2888:3888`, `${freeAddress()}:${freePorts()}`);
+    shell.addresses.set(`zk${id}:2888:3888`, `${freeAddress()}:${freePorts()}`);
   }
   shell.addresses.set("kq1:9092", freeAddress());
   shell.write("zoo.cfg", shell.localize(file));
   shell.services.push(
     ...await Promise.all(ids.map((id) => {
       const port = freePorts();
-      shell.addresses.set(`kq${id}:2181`, `127.0.0.1:${port}`);
+      shell.addresses.set(`zk${id}:2181`, `127.0.0.1:${port}`);
       return startService([
         "coordinator",
         "start",
@@ -38,7 +38,7 @@ export async function scene(shell: Shell): Promise<void> {
   // A server is ready before the election ends.
   await waitUntil(
     async () =>
-      (await shell.execute("kq coordinator status kq1:2181,kq2:2181,kq3:2181"))
+      (await shell.execute("kq coordinator status zk1:2181,zk2:2181,zk3:2181"))
         .output.startsWith("quorum of 3 "),
     "the election",
   );
