@@ -9,7 +9,7 @@ export interface RequestTimes {
   readonly receivedMs: number;
   /** The earlier requests on its connection no longer block it. */
   readonly beganMs: number;
-  /** All is done that needs no waiting for records, replicas, disks or members. */
+  /** Local processing has ended. The request may still wait for records, replicas, disks or group members. */
   readonly handledMs: number;
   /** Its response is ready. */
   readonly respondedMs: number;

@@ -19,7 +19,7 @@ export class OffloadedWrites implements SendOwner {
   #isInThread = false;
   #unsentFileBytes = 0;
   #returned: PromiseWithResolvers<void> | null = null;
-  /** The write of what the thread could not send. It stays if it fails. */
+  /** The main thread's write of the bytes that the sender thread left unsent. A failed write is kept, so that `pending` rejects. */
   #rest: Promise<void> | null = null;
 
   constructor(sender: SocketSender, socket: OffloadedSocket) {
