@@ -119,7 +119,7 @@ export async function describeRetentionSpace(
     ? known
     : await estimateRetention(admin, [changeAt(0)], known);
   if (reliefOf(best) <= reliefOf(known)) {
-    return `warning: ${text}; to free space now, use kq topic purge, which prints the smallest purge that frees any`;
+    return `warning: ${text}; to free space now, purge records: kq topic purge --dry-run prints the smallest purge that frees any`;
   }
   const reliefMax = reliefOf(best);
   let low = 0;

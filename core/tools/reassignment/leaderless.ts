@@ -29,7 +29,7 @@ export function leaderlessText(
     ...lost.length === 0 ? [] : [
       `delete ${
         nameList(topics)
-      } with kq topic delete, because no other broker has a replica`,
+      }, because no other broker has a replica (see kq topic delete --help)`,
     ],
     ...lost.length === partitions.length
       ? []
