@@ -3,7 +3,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
-import type { Connection } from "../../platform/host/host.ts";
+import { type Connection, sleep } from "../../platform/host/host.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import {
   startZnodeServer,
@@ -410,12 +410,20 @@ Deno.test("a client that reads no responses is not read from, and does not block
       for (; sent < 5000; sent++) await io.write(request);
     };
     send().catch(() => {});
+    await sleep(sim.host.clock, 500);
+    const [, stalled] = server.service.connections();
+    const { receivedCount } = stalled;
+    // The handshake, and the few requests whose responses fill the buffers.
+    ok(receivedCount > 1 && receivedCount <= 10, `${receivedCount} were read`);
+    ok(sent > receivedCount, "no request is waiting to be read");
+
     await d.ask("a", "exists", { path: "/large" });
     match(last(), /^ok/);
-    let held = 0;
-    for (const { outstandingCount } of server.service.connections()) {
-      held += outstandingCount;
-    }
-    ok(held <= 10, `${held} requests are held`);
+    await sleep(sim.host.clock, 500);
+    equal(stalled.receivedCount, receivedCount);
+
+    // The server continues when the client reads.
+    const buffer = new Uint8Array(data.length);
+    while (stalled.receivedCount === receivedCount) ok(await io.read(buffer));
     io.close();
   }, { inFlightMax: 10 }));
