@@ -58,6 +58,11 @@ export interface ConfigRow {
   readonly dynamic?: Dynamic;
   /** Other settings that mean the same, in order of precedence. */
   readonly synonyms?: readonly string[];
+  /**
+   * Marks a topic setting that can reject records which the topic accepted earlier, and names
+   * the value that turns the check off. A restore uses that value while it produces records.
+   */
+  readonly rejectsRecordsUnless?: string;
   /** One line on what it does. */
   readonly doc: string;
   /** `none`: accepted, so that Kafka's files load, but nothing reads it. */

@@ -14,6 +14,9 @@ import { LONG_MAX } from "../row.ts";
 import { unused } from "../unused_row.ts";
 import { topicRowsTiered } from "./topic_config_tiered.ts";
 
+/** The largest `long`, as text. */
+const NO_LIMIT = "9223372036854775807";
+
 const SUBJECT_STRATEGIES = ["TopicName", "RecordName", "TopicRecordName"].map(
   (name) => `io.confluent.kafka.serializers.subject.${name}Strategy`,
 );
@@ -76,6 +79,7 @@ export const topicConfig = configTable({
     default: false,
     importance: "medium",
     dynamic: "cluster-wide",
+    rejectsRecordsUnless: "false",
     doc:
       "Whether the broker rejects records whose key does not match a schema of its subject.",
   },
@@ -92,6 +96,7 @@ export const topicConfig = configTable({
     default: false,
     importance: "medium",
     dynamic: "cluster-wide",
+    rejectsRecordsUnless: "false",
     doc:
       "Whether the broker rejects records whose value does not match a schema of its subject.",
   },
@@ -222,6 +227,7 @@ export const topicConfig = configTable({
     importance: "medium",
     dynamic: "cluster-wide",
     synonyms: ["log.message.timestamp.after.max.ms"],
+    rejectsRecordsUnless: NO_LIMIT,
     doc: "How far a record's timestamp may be ahead of the broker's clock.",
   },
   "message.timestamp.before.max.ms": {
@@ -231,6 +237,7 @@ export const topicConfig = configTable({
     importance: "medium",
     dynamic: "cluster-wide",
     synonyms: ["log.message.timestamp.before.max.ms"],
+    rejectsRecordsUnless: NO_LIMIT,
     doc: "How far a record's timestamp may be behind the broker's clock.",
   },
   "message.timestamp.difference.max.ms": {
@@ -240,6 +247,7 @@ export const topicConfig = configTable({
     importance: "medium",
     dynamic: "cluster-wide",
     synonyms: ["log.message.timestamp.difference.max.ms"],
+    rejectsRecordsUnless: NO_LIMIT,
     doc: "Older setting for how far a timestamp may differ from the broker's " +
       "clock.",
   },

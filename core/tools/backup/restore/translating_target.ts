@@ -28,30 +28,7 @@ import { throwFirst } from "../../../client/results.ts";
 import { LABEL_GROUP } from "../../topics/unfinished_restores.ts";
 import { hasName, orThrow } from "../../inventory/read_errors.ts";
 import { readSettings } from "../../inventory/topics.ts";
-
-const INT64_MAX = "9223372036854775807";
-
-/** While these apply, the leader neither rejects nor changes old records. */
-const ACCEPTING_SETTINGS: Settings = {
-  "message.timestamp.type": "CreateTime",
-  "message.timestamp.before.max.ms": INT64_MAX,
-  "message.timestamp.after.max.ms": INT64_MAX,
-  "message.timestamp.difference.max.ms": INT64_MAX,
-};
-
-const SCHEMA_VALIDATION = [
-  "confluent.key.schema.validation",
-  "confluent.value.schema.validation",
-];
-
-/** Records may be older than the validation, and their schemas may not be restored yet. */
-function acceptingSettings(settings: Settings): Settings {
-  const validations = SCHEMA_VALIDATION.filter((key) => key in settings);
-  return {
-    ...ACCEPTING_SETTINGS,
-    ...Object.fromEntries(validations.map((key) => [key, "false"])),
-  };
-}
+import { acceptingSettings } from "./accepting_settings.ts";
 
 interface PreparedTopic {
   readonly maxBatchBytes: number;
