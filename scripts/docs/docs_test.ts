@@ -90,10 +90,13 @@ Deno.test("README links to five sections, and each index to its pages", () => {
     ok(pages.get("README.md")!.includes(`(docs/${section}/README.md)`));
   }
   for (const path of pages.keys()) {
-    const [top, section, name] = path.split("/");
+    const [top, section, name, subpage] = path.split("/");
     if (top !== "docs" || name === "README.md") continue;
     ok(SECTIONS.includes(section), path);
-    ok(pages.get(`docs/${section}/README.md`)!.includes(`(${name})`), path);
+    const [index, link] = subpage === undefined
+      ? ["README", `(${name})`]
+      : [name, `(${name}/${subpage}#`];
+    ok(pages.get(`docs/${section}/${index}.md`)!.includes(link), path);
   }
 });
 

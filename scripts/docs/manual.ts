@@ -8,6 +8,9 @@ export const ROOT: string = fileURLToPath(new URL("../..", import.meta.url));
 /** The generated pages, whose examples do not run. */
 export const GENERATED: readonly string[] = [
   "docs/reference/commands.md",
+  ...[...filesOf(`${ROOT}docs/reference/commands`)].map((path) =>
+    path.slice(ROOT.length)
+  ),
   "docs/reference/events.md",
   "docs/reference/library.md",
   "docs/reference/permissions.md",
