@@ -1,4 +1,4 @@
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
@@ -75,3 +75,21 @@ Deno.test("the consumer benchmark continues at the offsets of its group", () =>
       /, 20, /,
     );
   }));
+
+Deno.test("the consumer benchmark reports no negative fetch time during a rebalance", () =>
+  withBrokers(1, async (world) => {
+    await world.createTopic("t", [1]);
+    await printed(world, PRODUCE);
+    // As on a real machine, time passes between two readings of the clock.
+    const { clock } = world.host(1);
+    const wallMs = clock.wallMs.bind(clock);
+    let readings = 0;
+    clock.wallMs = () => wallMs() + readings++;
+    doesNotMatch(
+      await printed(
+        world,
+        `${CONSUME} --topic t --group g --show-detailed-stats --reporting-interval 1`,
+      ),
+      /, -\d/,
+    );
+  }, { overridesOf: () => ({ "group.initial.rebalance.delay.ms": 1000 }) }));

@@ -98,6 +98,8 @@ export async function measureConsumer(
       else consumer.seekToBeginning();
     }
     const { start, end } = await read(context, consumer, {
+      // The measurement includes the first rebalance, which `subscribe` begins.
+      startMs: host.clock.wallMs(),
       rebalanceMs: member === null ? () => 0 : subscribe(member, source),
       countMax: flags.messages,
       idleMs: flags["idle-timeout"] ?? 10_000,
@@ -126,20 +128,20 @@ export async function measureConsumer(
   return ExitCode.DONE;
 }
 
-/** @returns A function that returns the time spent in rebalances so far. */
+/** @returns A function that returns the time spent in rebalances up to a wall-clock time. */
 function subscribe(
   member: GroupConsumer,
   source: string | RegExp,
-): () => number {
+): (wallMs: number) => number {
   const { clock } = member.cluster.host;
   let sinceMs: number | null = clock.wallMs();
   let endedMs = 0;
-  const totalMs = (): number =>
-    endedMs + (sinceMs === null ? 0 : clock.wallMs() - sinceMs);
+  const totalMs = (wallMs: number): number =>
+    endedMs + (sinceMs === null ? 0 : wallMs - sinceMs);
   member.subscribe(source, {
     onRevoked: () => void (sinceMs ??= clock.wallMs()),
     onAssigned: () => {
-      endedMs = totalMs();
+      endedMs = totalMs(clock.wallMs());
       sinceMs = null;
     },
   });
@@ -147,7 +149,8 @@ function subscribe(
 }
 
 interface Load {
-  readonly rebalanceMs: () => number;
+  readonly startMs: number;
+  readonly rebalanceMs: (wallMs: number) => number;
   readonly countMax: number;
   readonly idleMs: number;
   readonly intervalMs: number;
@@ -158,17 +161,17 @@ const POLL_MS = 100;
 async function read(
   { host, out, interrupted }: CommandContext,
   consumer: Consumer,
-  { countMax, idleMs, intervalMs, rebalanceMs }: Load,
+  { countMax, idleMs, intervalMs, startMs, rebalanceMs }: Load,
 ): Promise<{ start: ConsumedUpTo; end: ConsumedUpTo }> {
   const { clock } = host;
-  const start = { wallMs: clock.wallMs(), sizeBytes: 0, recordCount: 0 };
+  const start = { wallMs: startMs, sizeBytes: 0, recordCount: 0 };
   let sizeBytes = 0;
   let recordCount = 0;
-  const totals = (): ConsumedUpTo => ({
-    wallMs: clock.wallMs(),
+  const totals = (wallMs: number = clock.wallMs()): ConsumedUpTo => ({
+    wallMs,
     sizeBytes,
     recordCount,
-    rebalanceMs: rebalanceMs(),
+    rebalanceMs: rebalanceMs(wallMs),
   });
   let last: ConsumedUpTo = start;
   let seenMs = clock.monotonicMs();
