@@ -7,6 +7,7 @@
 import { decodeUtf8, encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { run } from "../../core/tools/cli/run.ts";
+import { prepareDaemonOutput } from "../../core/tools/servers/script_logs.ts";
 import { HostError } from "../../core/platform/host/host.ts";
 import {
   readWhole,
@@ -67,6 +68,7 @@ export function startDaemon(
   directory ||= runDirectory(context);
   context.host.disk.makeDirectory(directory);
   const path = `${directory}/${outputName}`;
+  prepareDaemonOutput(context, path);
   return { pid: context.process.startDaemon(words, path), path };
 }
 

@@ -1,9 +1,9 @@
 // The phrases of Kafka's and ZooKeeper's logs that start scripts and Testcontainers wait for.
 
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
-import { STATUS, WARN } from "../../platform/base/logger.ts";
+import { STATUS } from "../../platform/base/logger.ts";
 import { type Address, HostError } from "../../platform/host/host.ts";
-import { folderOf } from "../../platform/host/paths.ts";
+import { appendToScriptLogs } from "./script_logs.ts";
 import type { ServerContext } from "./server_monitoring.ts";
 
 /** The phrases of a KRaft node that listens on these addresses. */
@@ -45,44 +45,13 @@ export async function printReadyPhrases(
   phrases: string,
 ): Promise<void> {
   const { scriptPath, process: own, note } = context;
-  appendToServerLog(context, phrases);
+  appendToScriptLogs(context, phrases);
   // Scripts merge both streams, and a JSON log must have no other lines.
   if (scriptPath && logFormat !== "json") {
     await own.writeStdout(encodeUtf8(`${phrases}\n`)).catch((error) => {
       if (!(error instanceof HostError)) throw error;
     });
   } else if (scriptPath || own.env("KQ_IMAGE")) note(phrases, STATUS);
-}
-
-/** Kafka's start scripts also log to server.log, in `LOG_DIR` or else in the folder `logs` beside `bin` and `config`. */
-function appendToServerLog(
-  { scriptPath, host: { disk, clock }, process: own, note }: ServerContext,
-  phrases: string,
-): void {
-  if (!scriptPath?.includes("-server-start")) return;
-  try {
-    const home = `${folderOf(scriptPath)}/..`;
-    const isInstallation = scriptPath.includes("/") &&
-      disk.stat(`${home}/config`) !== null;
-    const directory = own.env("LOG_DIR") || (isInstallation && `${home}/logs`);
-    if (!directory) return;
-    disk.makeDirectory(directory);
-    const time = new Date(clock.wallMs()).toISOString();
-    const line =
-      `[${time}] INFO ${phrases}; the rest of kq's log is on its standard error\n`;
-    const file = disk.open(`${directory}/server.log`, "create");
-    try {
-      file.writeAt(encodeUtf8(line), file.size());
-    } finally {
-      file.close();
-    }
-  } catch (error) {
-    if (!(error instanceof HostError)) throw error;
-    // An installation may well be read-only.
-    if (own.env("LOG_DIR")) {
-      note(`Cannot write server.log: ${error.message}`, WARN);
-    }
-  }
 }
 
 /** Java shows all interfaces in the form of IPv4. */
