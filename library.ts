@@ -19,6 +19,13 @@ import {
   SHARE_CONSUMER_ARGUMENTS,
   withCheckedArguments,
 } from "./core/client/library/arguments.ts";
+import type {
+  Admin,
+  Consumer,
+  GroupConsumer,
+  Producer,
+  ShareConsumer,
+} from "./core/client/library/clients.ts";
 import {
   unknownClientSettings,
   unknownStreamsSettings,
@@ -125,16 +132,25 @@ export type { RestoreHook } from "./core/processing/streams/runtime/restorer.ts"
 export type { TimestampType } from "./core/platform/record/batch_header.ts";
 export { Secret } from "./core/platform/config/secret.ts";
 
-/** Manages the topics, configs, groups and transactions of a cluster. */
-export type Admin = Omit<admins.Admin, "cluster">;
-/** Reads the partitions that you assign. */
-export type Consumer = Omit<consumers.Consumer, "cluster">;
-/** Reads topics as a member of a consumer group. */
-export type GroupConsumer = Omit<groupConsumers.GroupConsumer, "cluster">;
-/** Reads topics as a queue, as a member of a share group. */
-export type ShareConsumer = Omit<shareConsumers.ShareConsumer, "cluster">;
-/** Sends records, in transactions if it has a `transactional.id`. */
-export type Producer = Omit<producers.Producer, "cluster">;
+// The types of results.
+export type { Admin, Consumer, GroupConsumer, Producer, ShareConsumer };
+export type { QuotaDescription } from "./core/client/admin/acls_and_quotas.ts";
+export type {
+  CompactionDescription,
+  CompactionOutcome,
+} from "./core/client/admin/compaction.ts";
+export type { ReplicaLogDescription } from "./core/client/admin/elections.ts";
+export type { MbeanValues } from "./core/client/admin/mbeans.ts";
+export type { RawGroup, RawMember } from "./core/client/admin/members.ts";
+export type { GroupResult } from "./core/client/coordinator_calls.ts";
+export type { CommitResult } from "./core/client/group/group_offsets.ts";
+export type { PartitionResult } from "./core/client/leader_calls.ts";
+export type { ListedOffset } from "./core/client/list_offsets.ts";
+export type { ClusterNode, PartitionMetadata } from "./core/client/metadata.ts";
+export type { Obstacle } from "./core/client/stall_reason.ts";
+export type { Record as FetchedRecord } from "./core/platform/record/record.ts";
+export type { WindowedSerde } from "./core/processing/streams/serdes.ts";
+export type { DropReason } from "./core/processing/streams/topology/plan.ts";
 
 /**
  * Creates a producer. It connects when it sends its first record.

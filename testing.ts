@@ -18,7 +18,7 @@ import {
   TEST_CLUSTER_WORD,
 } from "./core/tools/test_cluster/types.ts";
 
-export type { ActiveFault, BrokerOptions, FaultRule };
+export type { ActiveFault, BrokerOptions, ClusterInfo, FaultRule };
 export type {
   SettingValue,
   TestTopic,
@@ -28,21 +28,27 @@ export type {
 export interface Fault extends AsyncDisposable {
   /** How many requests it has affected; 0 once it is removed. */
   hits(): Promise<number>;
+  /** Removes this rule. */
   remove(): Promise<void>;
 }
 
 /** Fault injection. Every call fails unless the broker was started with `faults: true`. */
 export interface Faults {
+  /** Installs a rule that delays, fails or drops matching requests. */
   add(rule: FaultRule): Promise<Fault>;
+  /** Lists the installed rules, with their hit counts. */
   list(): Promise<ActiveFault[]>;
   /** Removes all rules. */
   clear(): Promise<void>;
   /** Shuts a broker down cleanly. It keeps its data and its port. The default id is 1. */
   stop(brokerId?: number): Promise<void>;
+  /** Starts a stopped broker. */
   start(brokerId?: number): Promise<void>;
+  /** Stops a broker and starts it again. */
   restart(brokerId?: number): Promise<void>;
   /** Makes a broker hang: its connections stay open, but no data passes. */
   pause(brokerId?: number): Promise<void>;
+  /** Lets a paused broker continue. */
   resume(brokerId?: number): Promise<void>;
   /** Elects another in-sync replica, and returns its id. */
   moveLeader(topic: string, partition: number, to?: number): Promise<number>;

@@ -133,6 +133,7 @@ export class Admin {
     this.cluster = cluster;
   }
 
+  /** Creates topics. A topic that exists has the error `TOPIC_ALREADY_EXISTS`. */
   async createTopics(
     topics: readonly NewTopic[],
     options: WithTimeout<ChangeOptions> = {},
@@ -141,6 +142,7 @@ export class Admin {
     return await createTopics(this.cluster, topics, this.#timed(options));
   }
 
+  /** Deletes topics, and returns a result for each name. */
   async deleteTopics(
     names: readonly string[],
     options: TimeoutOption = {},
@@ -149,6 +151,7 @@ export class Admin {
     return await deleteTopics(this.cluster, names, this.#timed(options));
   }
 
+  /** Increases the partition counts of topics. */
   async createPartitions(
     topics: readonly NewPartitions[],
     options: WithTimeout<ChangeOptions> = {},
@@ -276,6 +279,7 @@ export class Admin {
     );
   }
 
+  /** Returns the settings of resources, such as topics and brokers. */
   async describeConfigs(
     resources: readonly ConfigResource[],
     options: WithTimeout<DescribeConfigsOptions> = {},
@@ -409,6 +413,7 @@ export class Admin {
     });
   }
 
+  /** Returns the cluster's id, its controller and its brokers. */
   async describeCluster(
     options: TimeoutOption & {
       readonly includeAuthorizedOperations?: boolean;
@@ -418,6 +423,7 @@ export class Admin {
     return await describeCluster(this.cluster, this.#timed(options));
   }
 
+  /** Returns the log directories of brokers, with the size of each replica. */
   async describeLogDirs(
     options: TimeoutOption & {
       readonly brokers?: readonly number[];
@@ -688,7 +694,11 @@ export class Admin {
     return await describeAcls(this.cluster, filter, this.#timed(options));
   }
 
-  /** @returns The error of each ACL, or `null`. */
+  /**
+   * Creates ACLs.
+   *
+   * @returns The error of each ACL, or `null`.
+   */
   async createAcls(
     entries: readonly AclEntry[],
     options: TimeoutOption = {},
@@ -697,7 +707,11 @@ export class Admin {
     return await createAcls(this.cluster, entries, this.#timed(options));
   }
 
-  async deleteAcls(filter: AclFilter, options: TimeoutOption = {}) {
+  /** Deletes the ACLs that match a filter, and returns them. An ACL with an error was not deleted. */
+  async deleteAcls(
+    filter: AclFilter,
+    options: TimeoutOption = {},
+  ): Promise<{ readonly entry: AclEntry; readonly error: Error | null }[]> {
     const { deleteAcls } = await import("./admin/acls_and_quotas.ts");
     return await deleteAcls(this.cluster, filter, this.#timed(options));
   }

@@ -249,6 +249,7 @@ export class Consumer {
     }
   }
 
+  /** Resumes reading from paused partitions. */
   resume(partitions: Iterable<TopicPartition>): void {
     for (const partition of partitions) {
       this.#assigned(partition).isPaused = false;

@@ -65,6 +65,7 @@ export { autoCommitters } from "./group/transactional_topics.ts";
  * `close`, which await them.
  */
 export interface RebalanceListener {
+  /** Called after a rebalance, with the newly assigned partitions. */
   onAssigned?(partitions: readonly TopicPartition[]): void | Promise<void>;
   /** The partitions still belong to this member, so offsets may be committed. */
   onRevoked?(partitions: readonly TopicPartition[]): void | Promise<void>;
@@ -283,7 +284,11 @@ export class GroupConsumer extends Consumer {
     super.assign([]);
   }
 
-  /** @throws {KafkaError} If topics are subscribed to. */
+  /**
+   * Assigns partitions manually, without joining the group.
+   *
+   * @throws {KafkaError} If topics are subscribed to.
+   */
   override assign(partitions: Iterable<TopicPartition>): void {
     if (this.#subscription !== null) {
       throw new KafkaError(
@@ -357,6 +362,7 @@ export class GroupConsumer extends Consumer {
     return this.#subscription !== null || super.hasSource;
   }
 
+  /** Makes the current `poll`, or the next one, return at once. */
   override wakeup(): void {
     this.#isUserWoken = true;
     super.wakeup();

@@ -61,19 +61,37 @@ function docOf({ jsDoc }: Documented): string {
   return (jsDoc?.doc ?? "").replace(/```ts\n[^]*?```/g, "").trim();
 }
 
-function section(name: string, declaration: Documented): string[] {
-  const { properties = [], methods = [] } = declaration.def ?? {};
-  // The package exports only the types of the clients, so their static members are internal.
-  const isClient = Object.hasOwn(CLIENT_FILES, name);
-  const members = [...properties, ...methods].filter((
-    { name, accessibility, isStatic },
-  ) =>
-    accessibility === undefined && name !== "cluster" &&
-    !name?.startsWith("#") && !(isClient && isStatic)
+/** Whether a client's alias, as in `Pick<Class, "a" | typeof Symbol.b>`, lists a member. */
+function isListed(alias: string, { name = "" }: Documented): boolean {
+  return alias.includes(
+    name.startsWith("[") ? `typeof ${name.slice(1, -1)}` : `"${name}"`,
   );
+}
+
+function section(
+  { name, declarations }: ExportedSymbol,
+  declaration: Documented,
+): string[] {
+  const { properties = [], methods = [] } = declaration.def ?? {};
+  const alias = name in CLIENT_FILES ? signatureOf(declarations[0]) : null;
+  const members = [...properties, ...methods].filter((member) =>
+    member.accessibility === undefined && !member.name?.startsWith("#") &&
+    (alias === null || isListed(alias, member))
+  );
+  const undescribed = [declaration, ...members].filter((each) =>
+    (each.kind === "function" || methods.includes(each)) && docOf(each) === ""
+  ).map(({ location }) => `${location.filename}:${location.line + 1}`);
+  if (undescribed.length > 0) {
+    throw new Error(
+      `${name} is public: add a description at ${undescribed.join(", ")}`,
+    );
+  }
+  const signature = signatureOf(declaration);
   return [
     `### ${name}`,
-    `\`\`\`ts\n${signatureOf(declaration)}\n\`\`\``,
+    `\`\`\`ts\n${
+      alias === null ? signature : signature.replace("class", "interface")
+    }\n\`\`\``,
     docOf(declaration),
     members.length === 0 ? "" : table(
       ["member", "meaning"],
@@ -127,7 +145,7 @@ export async function libraryPage(
     ...Object.entries(entries).flatMap(([specifier, file]) => [
       `## ${code(specifier)}`,
       ...symbolsOf(file).toSorted((a, b) => order(a) < order(b) ? -1 : 1)
-        .flatMap((symbol) => section(symbol.name, declarationOf(symbol))),
+        .flatMap((symbol) => section(symbol, declarationOf(symbol))),
     ]),
   ]);
 }

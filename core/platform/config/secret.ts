@@ -10,12 +10,15 @@ export class Secret {
   reveal(): string {
     return this.#text;
   }
+  /** Returns `[hidden]`. */
   toString(): string {
     return "[hidden]";
   }
+  /** Makes `JSON.stringify` write `[hidden]`. */
   toJSON(): string {
     return "[hidden]";
   }
+  /** Makes Deno's `console.log` print `[hidden]`. */
   [Symbol.for("Deno.customInspect")](): string {
     return "[hidden]";
   }

@@ -7,7 +7,9 @@ import type { Message, Source } from "./message.ts";
 export interface Processor<K, V, K2 = K, V2 = V> {
   /** Called once, before the first record. */
   init?(context: Context<K2, V2>): void;
+  /** Called for each record. */
   process(record: Message<K, V>): void;
+  /** Called when the task closes. */
   close?(): void;
 }
 

@@ -5,7 +5,9 @@
  * all.
  */
 export interface Serde<T> {
+  /** Converts a key or a value to bytes. */
   encode(value: T, topic: string): Uint8Array;
+  /** Converts bytes to a key or a value. */
   decode(bytes: Uint8Array, topic: string): T;
   /**
    * Whether a decoded value never changes: the engine then keeps it as it is, instead

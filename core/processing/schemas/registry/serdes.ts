@@ -56,7 +56,11 @@ export interface RegistrySerde<T> {
 
 /** A client of a schema registry. It holds no connection, so it needs no `close`. */
 export interface SchemaRegistry {
-  /** @throws {TypeError} If an option is unknown or has the wrong type. */
+  /**
+   * Creates a serde that encodes and decodes with the schemas of this registry.
+   *
+   * @throws {TypeError} If an option is unknown or has the wrong type.
+   */
   // deno-lint-ignore no-explicit-any
   serde<T = any>(options?: RegistrySerdeOptions): RegistrySerde<T>;
 }

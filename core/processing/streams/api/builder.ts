@@ -27,20 +27,27 @@ export interface BuildOptions {
 
 /** Creates streams and tables. */
 export interface StreamsBuilder<DK, DV> {
+  /** Reads one or more topics as a stream of records. */
   stream<K = DK, V = DV>(
     topics: string | readonly string[] | RegExp,
     options?: Consumed<K, V>,
   ): KStream<K, V>;
+  /** Reads a topic as a table with the latest value of each key. */
   table<K = DK, V = DV>(
     topic: string,
     options?: Consumed<K, V> & Stored<K, V>,
   ): KTable<K, V>;
+  /** Reads all partitions of a topic into a table on every instance. */
   globalTable<K = DK, V = DV>(
     topic: string,
     options?: Consumed<K, V> & Stored<K, V>,
   ): GlobalKTable<K, V>;
   /** Adds a store for processors. */
   store<K, V>(options: StoreOptions<K, V>): this;
-  /** @throws {TopologyError} If the topology is invalid. */
+  /**
+   * Returns the topology, for `createStreams` or `testDriver`.
+   *
+   * @throws {TopologyError} If the topology is invalid.
+   */
   build(options?: BuildOptions): Topology;
 }

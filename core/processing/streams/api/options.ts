@@ -112,6 +112,7 @@ export interface ProcessorOptions extends Named {
 
 /** An aggregate's initial value and how records are added. */
 export interface Aggregation<K, V, A> extends Stored<K, A> {
+  /** Returns the initial value of an aggregate. */
   from(): A;
   readonly add: Fold<K, V, A>;
 }
@@ -143,6 +144,7 @@ export interface SessionWindows {
 
 /** The initial value of a cogroup's aggregate. */
 export interface JointAggregation<K, A> extends Stored<K, A> {
+  /** Returns the initial value of an aggregate. */
   from(): A;
 }
 

@@ -39,7 +39,11 @@ export interface TopicSerdes<K, V> {
 
 /** A topic that the topology reads. */
 export interface InputTopic<K, V> {
-  /** @param timestampMs The driver's clock if omitted. */
+  /**
+   * Sends a record through the topology.
+   *
+   * @param timestampMs The driver's clock if omitted.
+   */
   send(
     key: K | null,
     value: V | null,
@@ -62,7 +66,9 @@ export interface TestDriver {
   settle(): Promise<void>;
   /** Advances the clock and runs the timers that are due. */
   advance(wallMs: number): void;
+  /** Returns a topic to which the test sends records. */
   input<K, V>(topic: string, serdes: TopicSerdes<K, V>): InputTopic<K, V>;
+  /** Returns a topic from which the test reads results. */
   output<K, V>(topic: string, serdes: TopicSerdes<K, V>): OutputTopic<K, V>;
   /** A store, to be read by key and by range. */
   store<S>(name: string): S;

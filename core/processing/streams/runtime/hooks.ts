@@ -14,6 +14,7 @@ export type StreamsState =
 
 /** Callbacks through which an application observes events and makes decisions. */
 export interface Hooks {
+  /** Called when the state of the instance changes. */
   onState?(now: StreamsState, before: StreamsState): void;
   /** Called with a store's progress in restoring from its changelog. */
   onRestore?(...progress: Parameters<RestoreHook>): void;

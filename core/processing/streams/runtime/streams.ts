@@ -99,6 +99,7 @@ export class Streams {
     this.#meters = new InstanceMeters(settings.clientId, host.clock.wallMs());
   }
 
+  /** The current state of this instance. */
   get state(): StreamsState {
     this.#isWatched ||= this.#hasStarted;
     return this.#state;

@@ -8,8 +8,11 @@ export const AHEAD_SUFFIX = "/ahead";
 
 /** A sorted table. What goes in and comes out is not copied, and never changed. */
 export interface ByteTable {
+  /** Returns the value of a key; `null` if there is none. */
   get(key: Uint8Array): Uint8Array | null;
+  /** Sets the value of a key. */
   put(key: Uint8Array, value: Uint8Array): void;
+  /** Deletes a key, if it exists. */
   delete(key: Uint8Array): void;
   /**
    * Entries between two keys, both included; `null` is no limit.
@@ -36,5 +39,6 @@ export interface ByteTables {
 
 /** Provides the tables of a task's stores: on disk for persistent stores, in memory for the others. */
 export interface StoreFactory {
+  /** Returns the tables of the persistent stores, or of the in-memory stores. */
   tables(isPersistent: boolean): ByteTables;
 }

@@ -10,11 +10,11 @@ export interface Stamped<V> {
 
 /** One value for each key. */
 export interface KeyValueStore<K, V> {
-  /** `null` if there is none. */
+  /** Returns the value of a key; `null` if there is none. */
   get(key: K): V | null;
   /** As `get`, with the value's timestamp; for tables and aggregates. */
   entry(key: K): Stamped<V> | null;
-  /** `null` deletes. */
+  /** Sets the value of a key; `null` deletes it. */
   put(key: K, value: V | null): void;
   /** Sets a value if there is none; returns the existing one. */
   putIfAbsent(key: K, value: V): V | null;
@@ -36,6 +36,7 @@ export interface VersionedStore<K, V> {
 export interface WindowStore<K, V> {
   /** The value in the window that starts at a time. */
   get(key: K, startMs: number): V | null;
+  /** Sets the value of a key in the window that starts at `startMs`. */
   put(key: K, value: V | null, startMs: number): void;
   /** The windows of a key that start between two times, both included. */
   windows(
@@ -53,7 +54,9 @@ export interface WindowStore<K, V> {
 
 /** A value for each key and session. */
 export interface SessionStore<K, V> {
+  /** Returns the value of a session; `null` if there is none. */
   get(session: Windowed<K>): V | null;
+  /** Sets the value of a session; `null` deletes it. */
   put(session: Windowed<K>, value: V | null): void;
   /** The sessions of a key that end at or after one time, and start at or before another. */
   sessions(
