@@ -1,16 +1,19 @@
 // Records this tree's public surface, so that released_test.ts can check later versions
 // against it. testdata/released/NAME/ gets the facts; the data that this tree's servers
 // leave on disk when stopped, and when killed with a transaction open; and the data of
-// each scenario in scenarios/; its examples; and the values that each program in programs/ gets.
+// each scenario in scenarios/; its examples; the library's declarations; and the values that
+// each program in programs/ gets.
 //
 // usage: scripts/deno run -A scripts/released/record.ts NAME [CHECKOUT [PROGRAM…]]
 //
 // With the checkout of an earlier release, it records only programs. Use that after adding one.
+// The name `declarations` in place of a program records that checkout's declarations.
 
 import { rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { pack } from "./archive.ts";
+import { readDeclarations } from "./declarations/read.ts";
 import { offersOfLibrary } from "./library.ts";
 import { type Offers, offersOfTables } from "./offers.ts";
 import { offersOfData, offersOfSessions } from "./outcomes.ts";
@@ -107,7 +110,11 @@ async function recordPrograms(root: string): Promise<void> {
 }
 
 if (checkout === undefined) await recordInterfacesAndData();
-await recordPrograms(`${Deno.realPathSync(checkout ?? THIS_TREE)}/`);
+const root = `${Deno.realPathSync(checkout ?? THIS_TREE)}/`;
+if (checkout === undefined || selected.includes("declarations")) {
+  await writeOffers("declarations", (await readDeclarations(root)).facts);
+}
+await recordPrograms(root);
 await Deno.remove(work, { recursive: true });
 // A producer with an open transaction would keep the process alive.
 Deno.exit(0);

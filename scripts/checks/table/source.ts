@@ -64,6 +64,14 @@ export const thorough: readonly Check[] = [
     readsAllFiles: true,
   },
   {
+    name: "the library keeps its released declarations",
+    short: [`${RUN} scripts/released/declarations/check.ts`, 15],
+    isInGate: true,
+    cores: 1,
+    isBackground: true,
+    readsAllFiles: true,
+  },
+  {
     name: "scripts/checks/golden",
     short: [
       "scripts/checks/golden testdata/wire/*.jsonl.gz testdata/record/*.jsonl.gz",
