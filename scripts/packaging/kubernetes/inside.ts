@@ -35,6 +35,7 @@ The chart of the previous release is ${setup.previous.chart}, with --set image.t
     const scene = new Scene(name, setup, kubelet);
     try {
       await TASKS[name](scene);
+      if (scene.problems.length > 0) throw new Error(scene.problems.join("; "));
       console.log(`ok   ${name}${scene.summary}`);
     } catch (error) {
       failed.push(name);

@@ -30,7 +30,8 @@ export class Scene {
   /** The results of the load's checks. */
   summary = "";
   #load: LineProcess | null = null;
-  readonly #problems: string[] = [];
+  /** These fail the task at its end, so that its later steps still run. */
+  readonly problems: string[] = [];
 
   constructor(name: string, readonly setup: Setup, readonly kubelet: Kubelet) {
     kubelet.logFolder = this.folder = `${setup.work}/logs/${name}`;
@@ -93,7 +94,7 @@ export class Scene {
   addBacklogs(): void {
     this.kubelet.beforeStart = async (worker) => {
       await this.#load!.ask(`backlog ${BACKLOG_BYTES}`, TIMEOUT_SECONDS * 1000)
-        .catch((error) => this.#problems.push(error.message));
+        .catch((error) => this.problems.push(error.message));
       await worker.limitLink(BACKLOG_RATE);
       this.#watchCatchUp(worker);
     };
@@ -132,11 +133,9 @@ export class Scene {
     this.summary += ` (${acknowledgedCount} records, longest wait ${
       longestWaitSeconds.toFixed(1)
     } s until ${waitEnd})`;
-    deepEqual(this.#problems, []);
-    ok(
-      mayPause || longestWaitSeconds <= WAIT_MAX_SECONDS,
-      `writes paused for more than ${WAIT_MAX_SECONDS} s`,
-    );
+    if (!mayPause && longestWaitSeconds > WAIT_MAX_SECONDS) {
+      this.problems.push(`writes paused for more than ${WAIT_MAX_SECONDS} s`);
+    }
     ok(
       this.kubelet.workers.values().every(({ restartCount }) =>
         restartCount === 0
@@ -180,7 +179,7 @@ export class Scene {
       return false;
     });
     if (wasReady) {
-      this.#problems.push(
+      this.problems.push(
         `${worker.pod.metadata.name} was ready before it had its backlog`,
       );
     }

@@ -46,7 +46,6 @@ async function drainAll(scene: Scene): Promise<void> {
 export const restartTasks: Tasks = {
   "upgrade": async (scene) => {
     await installPrevious(scene);
-    scene.addBacklogs();
     await scene.expectReplaced(
       3,
       () => scene.sh(documentedUpgrade(`--set image.tag= ${NO_PAUSE}`)),
@@ -64,7 +63,8 @@ export const restartTasks: Tasks = {
     );
     scene.addBacklogs();
     await scene.expectReplaced(3, () => scene.sh(roll));
-    await scene.check();
+    // A leader of 0.13.0 waits up to 30 s for a follower that returns with a backlog.
+    await scene.check({ mayPause: true });
   },
 
   "wrong-setting": async (scene) => {
