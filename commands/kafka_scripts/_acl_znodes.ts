@@ -96,13 +96,14 @@ function adminOf(store: AclStore): AclAdmin {
       return [];
     },
     async deleteAcls(filter) {
-      for (const { pattern, rule } of matching(ruleFilter(filter))) {
+      const found = matching(ruleFilter(filter));
+      for (const { pattern, rule } of found) {
         await store.change(
           pattern,
           (rules) => rules.filter((each) => !isSameRule(each, rule)),
         );
       }
-      return [];
+      return found.map((each) => ({ entry: aclCodes(each), error: null }));
     },
     describeAcls: (filter) =>
       Promise.resolve(matching(ruleFilter(filter)).map(aclCodes)),

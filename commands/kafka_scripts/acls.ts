@@ -12,6 +12,7 @@ import {
   resourceTypes,
   wordOf,
 } from "../../core/platform/security/acl/rule.ts";
+import { aclMistake } from "../../core/tools/access/acls.ts";
 import { connected, expectAll } from "./_script.ts";
 import { exceptionText } from "../../core/tools/cli/java_exception.ts";
 import { printingFailure } from "./_failures.ts";
@@ -172,7 +173,7 @@ const hasPrincipals = (flags: Flags) =>
   flags["allow-principal"].length + flags["deny-principal"].length > 0;
 
 async function add(
-  { out }: CommandContext,
+  { out, note }: CommandContext,
   admin: AclAdmin,
   flags: Flags,
   resources: readonly Resource[],
@@ -204,6 +205,11 @@ async function add(
       }`,
     );
     expectAll((await admin.createAcls(wanted)).map((error) => ({ error })));
+    for (const mistake of new Set(wanted.map(aclMistake))) {
+      if (mistake !== null) {
+        note(`warning: this ACL can never match: ${mistake}`);
+      }
+    }
   }
 }
 
@@ -225,8 +231,21 @@ async function remove(
         `Remove ${what} from resource filter \`${resourceText(resource)}\`?`,
       )
     ) continue;
+    let removedCount = 0;
     for (const each of entries ?? [resource]) {
-      expectAll(await admin.deleteAcls(filterOf(each)));
+      const removed = await admin.deleteAcls(filterOf(each));
+      expectAll(removed);
+      removedCount += removed.length;
+    }
+    if (removedCount === 0 && entries?.length !== 0) {
+      const hint = entries?.some(({ operation }) =>
+          operation === operations.All
+        )
+        ? "; only ACLs with the operation All match, so name each other operation with --operation"
+        : "";
+      context.note(
+        `warning: no ACL was removed from \`${resourceText(resource)}\`${hint}`,
+      );
     }
   }
 }

@@ -156,3 +156,24 @@ Deno.test("a script whose result is right without a flag runs, and names only th
       );
     }
   }));
+
+Deno.test("kafka-acls.sh warns of an ACL that cannot match, and of a removal that removes nothing", () =>
+  withScripts(async (script) => {
+    const revoke = `${REMOVE} --allow-principal User:b`;
+    for (
+      const [line, warning] of [
+        [
+          `${ACLS} --add --deny-principal User:b --topic secret*`,
+          /can never match: .*prefixed ACL/,
+        ],
+        [`${ADD} --operation Read`, /^$/],
+        [revoke, /no ACL was removed .*--operation/],
+        [`${revoke} --operation Read`, /^$/],
+        [`${revoke} --operation Read`, /no ACL was removed [^;]*$/],
+      ] as const
+    ) {
+      const { code, err } = await script(line);
+      equal(code, 0, line);
+      match(err, warning);
+    }
+  }));
