@@ -191,6 +191,11 @@ Deno.test("offset reset supports every scenario, and clamps out-of-range offsets
       const [argv, code, why] of [
         ["offset reset g --topic t", 2, /specify the new offsets/],
         ["offset reset g --to-latest", 2, /specify topics/],
+        [
+          "offset reset g --to-latest --topic t --all-topics",
+          2,
+          /mutually exclusive/,
+        ],
         ["offset reset g --topic none --to-latest", 4, /does not exist/],
         ["offset reset g --topic t:7 --to-latest", 4, /no partition 7/],
         [
@@ -311,6 +316,7 @@ Deno.test("offset delete removes offsets that no member uses, after confirmation
     for (
       const [argv, code, why] of [
         ["offset delete g", 2, /specify topics/],
+        ["offset delete g --topic t --all-topics", 2, /mutually exclusive/],
         ["offset delete g --topic t", 2, /--yes/],
         ["offset delete g --topic none --yes", 4, /no offset is committed/],
         ["offset delete g --topic t:0,7 --yes", 4, /t:7: no offset/],

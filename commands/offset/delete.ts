@@ -73,7 +73,11 @@ export default command({
   ],
   run: (context, { flags, args }) => {
     if ((flags.topic.length > 0) === flags["all-topics"]) {
-      throw new UsageError("specify topics: --topic TOPIC, or --all-topics");
+      throw new UsageError(
+        flags["all-topics"]
+          ? "--topic and --all-topics are mutually exclusive"
+          : "specify topics: --topic TOPIC, or --all-topics",
+      );
     }
     return withAdmin(context, flags, async (admin) => {
       const { chosen, items, offsets, unmatched } = await selectedOffsets(

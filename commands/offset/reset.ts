@@ -108,7 +108,11 @@ export default command({
     }
     const target = targetOf(flags, nowMs);
     if ((flags.topic.length > 0) === flags["all-topics"]) {
-      throw new UsageError("specify topics: --topic TOPIC, or --all-topics");
+      throw new UsageError(
+        flags["all-topics"]
+          ? "--topic and --all-topics are mutually exclusive"
+          : "specify topics: --topic TOPIC, or --all-topics",
+      );
     }
     if (target.kind === "expression") noteMoment(context, target.expression);
     return await withAdmin(context, flags, async (admin) => {
