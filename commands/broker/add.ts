@@ -125,6 +125,7 @@ export default command({
           const left = withoutOutdated(
             addition,
             await readPlacement(admin),
+            ids,
             taken,
           );
           const hasMoves = left.plan.moves.length + left.begun.length > 0;

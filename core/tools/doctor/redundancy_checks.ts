@@ -2,13 +2,13 @@
 
 import { figureOf } from "../brokers/broker_metrics.ts";
 import { someNames } from "../health/cluster_health.ts";
-import { describeTolerance } from "../health/fault_tolerance.ts";
+import { describeTolerance, QUORUM_NAME } from "../health/fault_tolerance.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 
 export const redundancyChecks: readonly Check[] = [{
   name: "failure-domains",
   ofCluster: async (cluster) => {
-    const { tolerance, brokers, caveats } = await cluster.health();
+    const { tolerance, brokers, voters, caveats } = await cluster.health();
     const { sharingDomain, domainKind, domainCount, nodes, domains } =
       tolerance;
     const findings: Findings[number][] = [];
@@ -28,7 +28,10 @@ export const redundancyChecks: readonly Check[] = [{
           `${domains.limitedBy} does not survive the failure of one ${domainKind}`,
         why:
           "writes stop although the cluster survives the failure of one node",
-        mend: `spread the nodes over at least three ${domainKind}s`,
+        mend: domains.limitedBy === QUORUM_NAME && domainCount >= 3 &&
+            voters.length > 3 && voters.every(({ isOnline }) => isOnline)
+          ? `keep fewer than half of the voters in each ${domainKind}: add a voter in another ${domainKind}, or run kq kraft remove-voter ID and turn off that node's controller.quorum.auto.join.enable`
+          : `spread the nodes over at least three ${domainKind}s`,
       });
     }
     const note = brokers.length > 1 ? describeTolerance(tolerance) : null;

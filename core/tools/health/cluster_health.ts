@@ -142,6 +142,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
       isQuorumDown: isQuorumDown || data.lacksCoordinator,
       partitions,
       minInSync,
+      closedBrokers: data.closedBrokers,
       faultyLinks: links.faulty,
       blocked,
     });

@@ -34,6 +34,8 @@ interface DataHealth {
   /** Internal topics that the controller has yet to replicate to more nodes. */
   readonly growingTopics: ReadonlySet<string>;
   readonly maintenanceBrokers: readonly number[];
+  /** Removed and drained brokers, which get no replicas. */
+  readonly closedBrokers: readonly number[];
 }
 
 /** A replica that a comparison has found to be wrong, and that is not rebuilt yet. */
@@ -193,6 +195,9 @@ export function judgeDataHealth(
     lacksCoordinator: cutOff.length > 0 && cutOff.length === brokers.length,
     badReplicas,
     growingTopics,
+    closedBrokers: (["removed", "drained"] as const).flatMap((mark) =>
+      markedBrokers(brokers.flatMap(({ mbeans }) => mbeans), mark) ?? []
+    ),
     maintenanceBrokers:
       markedBrokers(brokers.flatMap(({ mbeans }) => mbeans), "maintenance") ??
         [],

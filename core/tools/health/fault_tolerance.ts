@@ -21,6 +21,9 @@ import {
 } from "../../replication/metadata/link_faults.ts";
 import type { BlockedVoter } from "./voter_views.ts";
 
+/** The metadata quorum, as the limit of a margin. */
+export const QUORUM_NAME = "the metadata quorum";
+
 export interface Margin {
   readonly failureCount: number;
   /** What fails first: a partition such as `orders:0`, or the metadata quorum. */
@@ -53,6 +56,7 @@ export function faultTolerance(
     isQuorumDown = false,
     partitions,
     minInSync,
+    closedBrokers = [],
     faultyLinks = [],
     blocked = [],
   }: {
@@ -65,6 +69,8 @@ export function faultTolerance(
     readonly isQuorumDown?: boolean;
     readonly partitions: readonly DescribedPartition[];
     readonly minInSync: ReadonlyMap<string, number>;
+    /** Brokers to which no replica can be reassigned. */
+    readonly closedBrokers?: readonly number[];
     /** Between brokers. */
     readonly faultyLinks?: readonly Link[];
     readonly blocked?: readonly BlockedVoter[];
@@ -108,7 +114,7 @@ export function faultTolerance(
       id
     );
     groups.unshift({
-      name: "the metadata quorum",
+      name: QUORUM_NAME,
       members: connected(
         members,
         blocked.map(({ nodeId, voterId }) => linkBetween(nodeId, voterId)),
@@ -126,7 +132,9 @@ export function faultTolerance(
     }
   }
   const domainCount = new Set(of.values()).size;
-  const innerCount = new Set(places.nodeOf.values()).size;
+  const open = brokers.filter(({ id }) => !closedBrokers.includes(id));
+  const openCount = new Set(open.map(({ id }) => of.get(id))).size;
+  const innerCount = new Set(open.map(({ id }) => places.nodeOf.get(id))).size;
   return {
     domainKind: kind,
     domainCount,
@@ -137,7 +145,7 @@ export function faultTolerance(
         isOnline && knownDomainOf(id) === undefined
       ),
     sharingDomain: partitions.filter(({ replicas }) =>
-      isCrowded(replicas, domainOf, domainCount) ||
+      isCrowded(replicas, domainOf, openCount) ||
       isCrowded(replicas, (id) => places.nodeOf.get(id) ?? `${id}`, innerCount)
     ),
   };
