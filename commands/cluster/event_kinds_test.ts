@@ -437,6 +437,57 @@ scene("a frozen follower", {
   await wait(10);
 });
 
+scene("a cut link", {
+  "broker-demoted": /^.*broker 3: its network to broker 2 is cut.*$/,
+  "demotion-ended": /^.*broker 3: it may lead again$/,
+}, async ({ world, wait }) => {
+  const { net } = world.machine(1);
+  net.partition("n2", "n3");
+  await wait(20);
+  net.heal();
+  await wait(75);
+});
+
+scene("a blocked controller port", {
+  "quorum-left": /^.*broker \d: its node has followed no quorum leader.*$/,
+  "quorum-rejoined": /^.*broker \d: its node is in the quorum again.*$/,
+}, async ({ world, wait }) => {
+  const { net } = world.machine(1);
+  const leaderId = world.leaderId()!;
+  const [leader, follower] = [`n${leaderId}`, `n${leaderId % 3 + 1}`];
+  net.blockPort(leader, follower, 9093);
+  net.blockPort(follower, leader, 9093);
+  await wait(20);
+  net.heal();
+  await wait(20);
+});
+
+scene("deleted files, but not a topic that is new to the broker", {
+  "replica-damaged": [
+    /damaged {2}t:0: the partition's folder was missing when broker 3 started/,
+    /damaged {2}rolled:0: segments were missing.* when broker 3 started/,
+  ],
+}, async ({ connect, kq, world, wait }) => {
+  await kq(
+    "topic create rolled --replica-assignment 1:2:3 --config segment.bytes=1048576",
+  );
+  await wait(1);
+  const client = await connect("a");
+  for (let i = 0; i < 3; i++) {
+    await produceOne(client, "rolled", batchOf(["x".repeat(600_000)]));
+  }
+  const { logDirs } = world.broker(3);
+  const [folder, rolled] = ["t-0", "rolled-0"].map((name) =>
+    `${logDirs.directories.find(({ logs }) => logs.has(name))!.path}/${name}`
+  );
+  await world.stop(3);
+  const { disk } = world.machine(3).host;
+  disk.removeTree(folder);
+  disk.remove(`${rolled}/00000000000000000001.log`);
+  await kq("topic create later --replica-assignment 1:2:3");
+  await world.start([3]);
+});
+
 scene("elections", {
   "quorum-elected": /node \d leads the metadata quorum, after node \d/,
   "controller-elected": /broker \d: /,

@@ -7,7 +7,17 @@ import {
   type TopicPartition,
 } from "../../log/partition_files.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { ERROR, type Logger } from "../../platform/base/logger.ts";
+import type { EventTopic } from "../../platform/base/event_kinds.ts";
+import {
+  describeSubject,
+  eventFacts,
+  EventTopics,
+} from "../../platform/base/events.ts";
+import {
+  ERROR,
+  type LineFacts,
+  type Logger,
+} from "../../platform/base/logger.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { DataLosses } from "../../platform/metrics/data_loss.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
@@ -27,6 +37,8 @@ import {
 } from "../../replication/metadata/cluster_image.ts";
 import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";
 import { endedRegistration, startTimeOf } from "./last_registration.ts";
+
+const LOGGED_TOPICS_MAX = 20;
 
 interface ReplicaVerdictsOptions {
   readonly host: Host;
@@ -54,9 +66,10 @@ export class ReplicaVerdicts {
   assess(): StorageReport {
     const { logDirs, cluster: { image, brokerId }, logger } = this.#options;
     let isComplete = true;
+    const missing = new EventTopics();
     for (const topic of image.topics.values()) {
       for (const partition of topic.partitions) {
-        const { index, replicas, isr, elr = [] } = partition;
+        const { index, replicas, leaderEpoch, isr, elr = [] } = partition;
         if (!replicas.includes(brokerId)) continue;
         const found = logDirs.log(topic.name, index);
         const isOfTopic = (found?.topicId ?? topic.topicId) === topic.topicId;
@@ -72,13 +85,30 @@ export class ReplicaVerdicts {
         if (isr.includes(brokerId) || elr.some(({ id }) => id === brokerId)) {
           isComplete = false;
         }
+        if (verdict === "new" && this.#missingFrom(topic, index) !== null) {
+          missing.add(topic.name, index, leaderEpoch);
+        }
         if (verdict !== "damaged") continue;
         logger(
           `The log of ${log!.name} ${
             describeDamage(log!)
           }. It is rebuilt once another replica leads`,
+          this.#damageFacts([{
+            name: topic.name,
+            partitions: [index],
+            epochs: [leaderEpoch],
+          }], "segments were missing, too short or corrupt"),
         );
       }
+    }
+    const topics = missing.list();
+    if (topics.length > 0) {
+      logger(
+        `Partition folders are missing from log.dirs: ${
+          describeSubject({ topics }, LOGGED_TOPICS_MAX)
+        }. They are rebuilt once another replica leads`,
+        this.#damageFacts(topics, "the partition's folder was missing"),
+      );
     }
     return this.#storageReport(isComplete);
   }
@@ -127,6 +157,23 @@ export class ReplicaVerdicts {
     ]);
   }
 
+  #damageFacts(topics: readonly EventTopic[], finding: string): LineFacts {
+    const { brokerId } = this.#options.cluster;
+    return eventFacts({
+      kind: "replica-damaged",
+      brokerId,
+      topics,
+      cause: `${finding} when broker ${brokerId} started`,
+    });
+  }
+
+  /** The log directory whose manifest lists a partition that has no folder there. */
+  #missingFrom({ name, topicId }: TopicImage, index: number): string | null {
+    return this.#options.logDirs.directories.find(({ manifest }) =>
+      manifest.absent.get(partitionName(name, index)) === topicId
+    )?.path ?? null;
+  }
+
   #storageReport(isComplete: boolean): StorageReport {
     const { host: { disk }, logDirs: { directories }, cluster } = this.#options;
     const [{ path, state }] = directories;
@@ -164,16 +211,15 @@ export class ReplicaVerdicts {
     void this.#report({ topic: topic.name, partition: index }, loss);
   }
 
-  #whyAbsent({ name, topicId }: TopicImage, index: number): string | null {
+  #whyAbsent(topic: TopicImage, index: number): string | null {
+    const { name, topicId } = topic;
     const { logDirs, savedTopics, cluster } = this.#options;
     const { directories } = logDirs;
     // The log may be in an offline directory, or about to replace that of a deleted topic.
     if (directories.some(({ state }) => !state.isOnline)) return null;
     if (logDirs.log(name, index) !== undefined) return null;
-    const owner = directories.find(({ manifest }) =>
-      manifest.absent.get(partitionName(name, index)) === topicId
-    );
-    if (owner) return `its folder was missing from "${owner.path}"`;
+    const path = this.#missingFrom(topic, index);
+    if (path !== null) return `its folder was missing from "${path}"`;
     if (directories.some(({ wasUnused }) => wasUnused)) {
       return "the broker started with an empty log directory";
     }

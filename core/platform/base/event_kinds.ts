@@ -89,6 +89,18 @@ const ROWS = {
     isStateChange: false,
     doc: "A broker served no requests for more than a second.",
   },
+  "broker-demoted": {
+    ...CLUSTER,
+    logger: "kafka.controller",
+    level: "warn",
+    doc:
+      "The controller moved leadership off a broker, because a link to that broker is cut or loses packets.",
+  },
+  "demotion-ended": {
+    ...CLUSTER,
+    logger: "kafka.controller",
+    doc: "A demoted broker may lead again.",
+  },
   "controller-elected": {
     ...CLUSTER,
     logger: "kafka.controller",
@@ -108,6 +120,15 @@ const ROWS = {
     ...CLUSTER,
     doc:
       "A broker reaches the metadata quorum or the coordinator ensemble again.",
+  },
+  "quorum-left": {
+    ...CLUSTER,
+    doc:
+      "A combined node stopped replicating the metadata quorum's log. Its broker may still work through another node.",
+  },
+  "quorum-rejoined": {
+    ...CLUSTER,
+    doc: "A combined node replicates the metadata quorum's log again.",
   },
   "disk-full": {
     ...DISK,
@@ -144,6 +165,13 @@ const ROWS = {
   "isr-expanded": {
     ...PARTITIONS,
     doc: "A broker joined the ISR of partitions.",
+  },
+  "replica-damaged": {
+    ...PARTITIONS,
+    logger: "kafka.log",
+    level: "warn",
+    doc:
+      "A starting broker found that its replica of a replicated partition lacks its folder or older segments, or is corrupt.",
   },
   "produce-slow": {
     ...PARTITIONS,

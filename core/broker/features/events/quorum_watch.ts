@@ -11,6 +11,7 @@ export class QuorumWatch {
   readonly #broker: BrokerView<"metrics" | "quorum">;
   #leaderId: number | null;
   #disconnectedTicks = 0;
+  #leaderlessTicks = 0;
 
   constructor(broker: BrokerView<"metrics" | "quorum">) {
     this.#broker = broker;
@@ -19,7 +20,7 @@ export class QuorumWatch {
 
   tick(): ClusterEvent[] {
     const { brokerId, metrics } = this.#broker;
-    const events: ClusterEvent[] = [];
+    const events: ClusterEvent[] = this.#watchMembership();
     const leaderId = this.#currentLeaderId() ?? this.#leaderId;
     if (leaderId !== this.#leaderId) {
       const cause = `node ${leaderId} leads the metadata quorum${
@@ -50,6 +51,32 @@ export class QuorumWatch {
       });
     }
     return events;
+  }
+
+  /** The broker's session moves to another node, so it does not show that this node has lost the leader. */
+  #watchMembership(): ClusterEvent[] {
+    const { brokerId, quorum } = this.#broker;
+    if (quorum?.kind !== "controllers" || !quorum.localController()?.peer) {
+      return [];
+    }
+    const leaderId = this.#currentLeaderId();
+    if (leaderId === null) {
+      if (++this.#leaderlessTicks !== LOST_TICKS) return [];
+      return [{
+        kind: "quorum-left",
+        brokerId,
+        cause:
+          `its node has followed no quorum leader for ${LOST_TICKS} s: there is no leader, or the node cannot reach the leader's controller port or replicate its log`,
+      }];
+    }
+    const hadLeft = this.#leaderlessTicks >= LOST_TICKS;
+    this.#leaderlessTicks = 0;
+    if (!hadLeft) return [];
+    return [{
+      kind: "quorum-rejoined",
+      brokerId,
+      cause: `its node is in the quorum again, which node ${leaderId} leads`,
+    }];
   }
 
   /** `null` during an election, and on a node without the controller role. */

@@ -5,7 +5,8 @@
 // would stay in them and delay every write, so it is also kept out of the ISRs that can
 // do without it.
 
-import { INFO, type Logger, WARN } from "../../../platform/base/logger.ts";
+import { eventFacts } from "../../../platform/base/events.ts";
+import type { Logger } from "../../../platform/base/logger.ts";
 import { type ClusterImage, recoveryOf } from "../../metadata/cluster_image.ts";
 import {
   effectiveMinIsr,
@@ -54,18 +55,23 @@ export class LinkDemotions {
     if (links !== null) this.#demoted = decideDemoted(image, links, before);
     for (const [id, { peers, isLossy }] of this.#demoted) {
       if (before.has(id)) continue;
+      const cause = `its network to ${brokerList(peers)} ${
+        isLossy ? "loses packets" : "is cut"
+      }; other brokers lead until it has worked for a minute`;
       this.#logger(
-        `Demoted broker ${id}, because its network to ${brokerList(peers)} ${
-          isLossy ? "loses packets" : "is cut"
-        }; other brokers lead until it has worked for a minute. Check the network and the firewall`,
-        WARN,
+        `Demoted broker ${id}, because ${cause}. Check the network and the firewall`,
+        eventFacts({ kind: "broker-demoted", brokerId: id, cause }),
       );
     }
     for (const id of before.keys()) {
       if (this.#demoted.has(id) || !image.brokers.has(id)) continue;
       this.#logger(
         `Broker ${id} is no longer demoted, and may lead again`,
-        INFO,
+        eventFacts({
+          kind: "demotion-ended",
+          brokerId: id,
+          cause: "it may lead again",
+        }),
       );
     }
     return new Set(this.#demoted.keys());
