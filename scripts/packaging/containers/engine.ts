@@ -264,8 +264,8 @@ export class Container {
 
 /** Call it once per process. */
 export async function createBridge(): Promise<void> {
-  if (Deno.pid !== 1) {
-    throw new Error("expected to be process 1 of new namespaces");
+  if (Deno.pid > 2) {
+    throw new Error("expected to be process 1 or 2 of new namespaces");
   }
   await shell(
     `mkdir -p /run/netns; mount -t tmpfs tmpfs /run/netns

@@ -1,4 +1,4 @@
-// Process 1 of the check's namespaces: starts Kubernetes, and runs the tasks one after another.
+// Runs in the check's namespaces: starts Kubernetes, and runs the tasks one after another.
 
 import { createBridge } from "../containers/engine.ts";
 import { startControlPlane } from "./control_plane.ts";

@@ -72,7 +72,9 @@ async function runInside(setup: Setup, path: string): Promise<number> {
   const child = new Deno.Command("setpriv", {
     args: [
       ...["--pdeathsig=KILL", "unshare", "--net", "--mount", "--pid"],
-      ...["--mount-proc", "--kill-child", Deno.execPath(), "run", "-A"],
+      ...["--mount-proc", "--kill-child"],
+      // bash reaps orphans. The zombie of a probe that timed out would keep its container from ending.
+      ...["bash", "-c", '"$@"; exit', "bash", Deno.execPath(), "run", "-A"],
       ...["--quiet", "--cached-only", "--config", `${ROOT}deno.json`],
       ...[`${import.meta.dirname}/inside.ts`, JSON.stringify(setup)],
     ],
