@@ -202,11 +202,30 @@ export const findingRemedies: readonly Remedy[] = [
     findings: ["cluster_health.ts: kq reassign status"],
     run: async (site, operator) => {
       await site.kq("config set topic __kq_audit min.insync.replicas=1");
-      await site.kq("topic alter __kq_audit --replication-factor 1 --yes");
+      // Otherwise the controller adds the replicas within milliseconds, before health sees their lack.
+      const { net } = site.sim.operator;
+      for (const from of THREE) {
+        for (const to of THREE) {
+          if (from !== to) net.slow(`kq${from}`, `kq${to}`, 100);
+        }
+      }
+      const change = site.kq(
+        "topic alter __kq_audit --replication-factor 1 --yes",
+      );
+      await site.until(
+        "the controller adds replicas",
+        () =>
+          site.brokers.values().some((each) =>
+            each.output().includes("Raising the replication factor")
+          ),
+        10,
+      );
       await operator.sees(
         "kq cluster health",
         /survives no node failure until/,
       );
+      net.heal();
+      await change;
       await operator.follows("kq reassign status");
     },
   },
