@@ -1,4 +1,5 @@
 // What npm runs before it packs kq, or installs it from a repository: makes dist/npm. On Windows, it needs no shell but cmd.
+// With the argument `wheel` (`npm run wheel`), it builds the package for Python instead.
 
 const { spawnSync } = require("node:child_process");
 const fs = require("node:fs");
@@ -34,13 +35,13 @@ function installDependencies() {
   );
 }
 
-function build() {
+function build(command = "npm.ts") {
   if (IS_WINDOWS && !process.env.KQ_DENO && !ownDeno()) installDependencies();
   const deno = process.env.KQ_DENO || ownDeno();
   // The bundler and the compiler are Go programs, which would spend much of their time collecting garbage.
   const env = { ...process.env, KQ_DENO: deno, GOGC: "400" };
   const args =
-    "run --quiet --no-prompt --cached-only --frozen -A scripts/packaging/npm.ts"
+    `run --quiet --no-prompt --cached-only --frozen -A scripts/packaging/${command}`
       .split(" ");
   if (!IS_WINDOWS) return run("scripts/deno", args, { env });
   if (!deno) {
@@ -70,8 +71,9 @@ function unlinkClone() {
 }
 
 process.chdir(ROOT);
+if (process.argv[2] === "wheel") build("all.ts wheel");
 // From a repository, npm runs this twice: when it installs what the clone needs, and when it packs the clone.
-if (!/[\\/]_cacache[\\/]tmp[\\/]git-clone/.test(ROOT)) build();
+else if (!/[\\/]_cacache[\\/]tmp[\\/]git-clone/.test(ROOT)) build();
 else if (!fs.existsSync("dist/npm")) {
   if (IS_GLOBAL) installDependencies();
   build();

@@ -14,6 +14,7 @@ import { LAUNCH_SETTINGS } from "./launch_settings.ts";
 const MODULE = "kq_kafka";
 const INFO = `${MODULE}-${VERSION}.dist-info`;
 const TAG = "py3-none-any";
+const PYTHON = Deno.build.os === "windows" ? "python" : "python3";
 
 const METADATA = `Metadata-Version: 2.4
 Name: kq-kafka
@@ -71,7 +72,7 @@ export async function makeWheel(work: string): Promise<string> {
     Deno.utimeSync(path, date, date);
   }
   const name = `${MODULE}-${VERSION}-${TAG}.whl`;
-  await run("python3", ["-m", "zipfile", "-c", `../${name}`, MODULE, INFO], {
+  await run(PYTHON, ["-m", "zipfile", "-c", `../${name}`, MODULE, INFO], {
     cwd: root,
     env: { TZ: "UTC" },
   });
