@@ -6,6 +6,7 @@ kq consume orders -g billing -n 4
 kq quota set --client-defaults produce=10MB/s
 kq mirror start --from localhost:9092 --to localhost:9192
 eventually 10 kq consume orders --until-end -b localhost:9192
+eventually orders,0,4 kq offset export billing -b localhost:9192
 eventually orders kq offset export billing -b localhost:9192
 kq mirror check --from localhost:9092 --to localhost:9192 # varies
 kq mirror promote --from localhost:9092 --to localhost:9192 --yes # varies
@@ -20,6 +21,7 @@ for topic in orders refunds; do seq 10 | kq produce $topic; done
 kq consume orders -g billing -n 4
 background mirror mirror start --from localhost:9092 --to localhost:9192
 for topic in orders refunds; do eventually 10 kq consume $topic --until-end -b localhost:9192; done
+eventually orders,0,4 kq offset export billing -b localhost:9192
 eventually orders kq offset export billing -b localhost:9192
 stop mirror; stop source
 kq mirror promote --from localhost:9092 --to localhost:9192 -t orders --timeout 3s --yes # varies
