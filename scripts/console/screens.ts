@@ -2,7 +2,7 @@
 
 import { equal, match } from "node:assert/strict";
 import type { Tab } from "./browser.ts";
-import { FIRST_ORDER_MS, ODD_SHOWN, type Shop } from "./shop.ts";
+import { FIRST_ORDER_MS, ODD_NAME, ODD_SHOWN, type Shop } from "./shop.ts";
 
 /** What the command below a card prints in a shell. */
 async function twin(tab: Tab, shop: Shop, card: string): Promise<string> {
@@ -36,6 +36,12 @@ async function events(tab: Tab, shop: Shop) {
   await tab.sees("Latest cluster events", "the events of broker 3 are missing");
   await tab.page.locator('.mark[title*="broker-stopped (broker 3)"]').first()
     .waitFor();
+  // The earlier events with this name may have been on the broker that has stopped.
+  await shop.kq(
+    "config set topic clicks segment.jitter.ms=1 -X",
+    "",
+    `client.id=${ODD_NAME}`,
+  );
   await tab.follow("Events");
   await tab.sees(
     "Recent events",

@@ -6,7 +6,7 @@ import { freePorts } from "../../core/testing/free_ports.ts";
 import { RunningKq } from "../../core/testing/running_kq.ts";
 
 /** A name with markup, quotes, a new line and a control code; and how it is shown. */
-const ODD_NAME = '<b>x</b> "it\'s"\n\x1b[2J';
+export const ODD_NAME = '<b>x</b> "it\'s"\n\x1b[2J';
 export const ODD_SHOWN = '<b>x</b> "it\'s"\\n\\u001b[2J';
 
 const ORDER_COUNT = 600;
