@@ -57,7 +57,7 @@ Deno.test("doctor explains a fourth voter in three racks", () =>
     const doctor = "doctor --only failure-domains";
     match(
       (await kq(doctor, { exitCode: 1 })).stdout,
-      /fewer than half of the voters.*kq kraft remove-voter/,
+      /fewer than half of the voters.*remove a voter/,
     );
     await kq("kraft remove-voter 4");
     await settled(OFFSETS);

@@ -30,7 +30,7 @@ export const redundancyChecks: readonly Check[] = [{
           "writes stop although the cluster survives the failure of one node",
         mend: domains.limitedBy === QUORUM_NAME && domainCount >= 3 &&
             voters.length > 3 && voters.every(({ isOnline }) => isOnline)
-          ? `keep fewer than half of the voters in each ${domainKind}: add a voter in another ${domainKind}, or run kq kraft remove-voter ID and turn off that node's controller.quorum.auto.join.enable`
+          ? `keep fewer than half of the voters in each ${domainKind}: add a voter in another ${domainKind}, or remove a voter and turn off that node's controller.quorum.auto.join.enable`
           : `spread the nodes over at least three ${domainKind}s`,
       });
     }
