@@ -17,8 +17,8 @@
 
 import { warmUp } from "./loads/warm_up.ts";
 import {
+  BenchmarkEnsemble,
   type CoordinatorName,
-  Ensemble,
   type Programs,
 } from "../harness/ensemble/benchmark_ensemble.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
@@ -32,7 +32,6 @@ import {
 } from "./loads/znode_load.ts";
 import { middle, printTable, ROUNDS, type Row } from "./report/table.ts";
 
-const FIRST_PORTS = { kq: 29500, zookeeper: 29600 };
 const SERVER_COUNTS = [1, 3];
 const SESSION_COUNTS = [1, 10, 100, 1000];
 const WRITE_PERCENTS = [100, 30, 0];
@@ -69,7 +68,7 @@ interface Figures {
 type Round = Readonly<Record<CoordinatorName, Figures>>;
 
 interface Contender {
-  readonly ensemble: Ensemble;
+  readonly ensemble: BenchmarkEnsemble;
   readonly load: ZnodeLoad;
   readonly figures: ZnodeLoadFigures[];
 }
@@ -94,9 +93,8 @@ async function measure(serverCount: number, index: number): Promise<Round> {
   try {
     for (const name of NAMES) {
       const directory = `${work}/${name}-${serverCount}-${index}`;
-      const firstPort = FIRST_PORTS[name];
-      const plan = { name, serverCount, firstPort, directory };
-      const ensemble = await Ensemble.start(programs, plan);
+      const plan = { name, serverCount, directory };
+      const ensemble = await BenchmarkEnsemble.start(programs, plan);
       const load = new ZnodeLoad(loadClassPath, ensemble);
       contenders.push({ ensemble, load, figures: [] });
     }

@@ -9,8 +9,8 @@
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MS=300 KQ_BENCH_SERVERS=1,3 KQ_BENCH_PICTURE=dist/servers.svg scripts/bench coordinator-picture
 
 import {
+  BenchmarkEnsemble,
   type CoordinatorName,
-  Ensemble,
   type Programs,
 } from "../harness/ensemble/benchmark_ensemble.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
@@ -20,7 +20,6 @@ import { ZnodeLoad } from "./loads/znode_load.ts";
 import { lineChart } from "./report/line_chart.ts";
 import { middle, ROUNDS } from "./report/table.ts";
 
-const FIRST_PORTS = { kq: 29700, zookeeper: 29800 };
 const SESSION_COUNT = 100;
 const WRITE_PERCENTS = [100, 30, 0];
 const NAMES: readonly CoordinatorName[] = ["kq", "zookeeper"];
@@ -50,13 +49,12 @@ type Figures = Readonly<Record<CoordinatorName, readonly number[]>>;
 
 async function measure(serverCount: number, round: number): Promise<Figures> {
   const figures: Record<CoordinatorName, number[]> = { kq: [], zookeeper: [] };
-  const running: { ensemble: Ensemble; load: ZnodeLoad }[] = [];
+  const running: { ensemble: BenchmarkEnsemble; load: ZnodeLoad }[] = [];
   try {
     for (const name of NAMES) {
       const directory = `${work}/${name}-${serverCount}-${round}`;
-      const firstPort = FIRST_PORTS[name];
-      const plan = { name, serverCount, firstPort, directory };
-      const ensemble = await Ensemble.start(programs, plan);
+      const plan = { name, serverCount, directory };
+      const ensemble = await BenchmarkEnsemble.start(programs, plan);
       running.push({ ensemble, load: new ZnodeLoad(loadClassPath, ensemble) });
     }
     if (round % 2 === 1) running.reverse();

@@ -11,10 +11,11 @@
 import { createProducer } from "../../core/client/producer.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
+import type { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import {
   BROKER_COUNT,
-  BrokerCluster,
-} from "../harness/brokers/broker_cluster.ts";
+  startThreeBrokers,
+} from "../harness/brokers/cluster_presets.ts";
 import { Standstills } from "../harness/brokers/standstills.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 import { timed } from "../harness/probe.ts";
@@ -65,7 +66,6 @@ async function measure(cluster: BrokerCluster) {
   const command = (...args: string[]) =>
     timed(kq, [...args, "-b", cluster.addresses]);
   const count = `${BROKER_COUNT}`;
-  await cluster.start();
   await command("wait", "cluster", "--brokers", count);
   await command(
     ...["topic", "create", TOPIC, "--partitions", `${PARTITION_COUNT}`],
@@ -75,7 +75,7 @@ async function measure(cluster: BrokerCluster) {
   const stop = write(cluster, standstills);
   const pauses = { SIGTERM: [] as number[], SIGKILL: [] as number[] };
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
-    for (let i = 0; i < STRIKES[cluster.name]; i++) {
+    for (let i = 0; i < STRIKES[cluster.brokers[0].kind]; i++) {
       await command("wait", "cluster", "--brokers", count, "--healthy");
       await cluster.electPreferred();
       await pause(SETTLE_MS);
@@ -85,7 +85,8 @@ async function measure(cluster: BrokerCluster) {
       const endedMs = performance.now();
       await waitUntil(() => standstills.isOverSince(endedMs), "writes");
       pauses[signal].push(standstills.longestMs);
-      await cluster.startAgain(broker);
+      await broker.start();
+      await broker.untilResponds();
     }
   }
   await stop();
@@ -96,7 +97,7 @@ try {
   const both: Awaited<ReturnType<typeof measure>>[] = [];
   for (const name of ["kq", "kafka"] as const) {
     const directory = `${work}/${name}`;
-    const cluster = new BrokerCluster({ name, directory, kq, classPath });
+    const cluster = await startThreeBrokers({ name, directory, kq, classPath });
     both.push(await measure(cluster).finally(() => cluster.end()));
   }
   const row = (

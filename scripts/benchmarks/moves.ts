@@ -14,7 +14,8 @@ import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 } from "../../core/platform/wire/kafka/messages/alter_partition_reassignments.ts";
-import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
+import type { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
+import { startThreeBrokers } from "../harness/brokers/cluster_presets.ts";
 import { kafkaClassPath, toolArgs } from "../harness/java/apache_kafka.ts";
 import { timed } from "../harness/probe.ts";
 import { middle, printTable, ROUNDS } from "./report/table.ts";
@@ -142,7 +143,7 @@ async function measure(cluster: BrokerCluster, admin: Admin): Promise<Round> {
 /** Runs all rounds on one kind of broker; the other kind does not run meanwhile. */
 async function measureAll(name: "kq" | "kafka"): Promise<Round[]> {
   const directory = `${work}/${name}`;
-  const cluster = new BrokerCluster({
+  const cluster = await startThreeBrokers({
     name,
     directory,
     kq,
@@ -150,7 +151,6 @@ async function measureAll(name: "kq" | "kafka"): Promise<Round[]> {
     settings: { "log.segment.delete.delay.ms": "1000" },
   });
   try {
-    await cluster.start();
     const admin = createAdmin(denoHost(), {
       "bootstrap.servers": cluster.addresses,
     });

@@ -7,12 +7,13 @@
 // short: KQ_BENCH_ROUNDS=1 scripts/bench replication
 
 import { pause } from "../../core/testing/wait_until.ts";
+import type { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import {
   BROKER_COUNT,
-  BrokerCluster,
-} from "../harness/brokers/broker_cluster.ts";
+  startThreeBrokers,
+} from "../harness/brokers/cluster_presets.ts";
 import { kafkaClassPath, toolArgs } from "../harness/java/apache_kafka.ts";
-import { timed, warmMemory } from "../harness/probe.ts";
+import { cpuSeconds, memoryMb, timed, warmMemory } from "../harness/probe.ts";
 import { middle, printTable, ROUNDS, type Row } from "./report/table.ts";
 
 interface Load {
@@ -38,9 +39,7 @@ if (classPath === null) {
 }
 const java: string = classPath;
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
-const clusters = (["kq", "kafka"] as const).map((name) =>
-  new BrokerCluster({ name, directory: `${work}/${name}`, kq, classPath: java })
-);
+const clusters: BrokerCluster[] = [];
 
 async function createTopic(
   cluster: BrokerCluster,
@@ -127,20 +126,27 @@ function rowsOf(rounds: readonly Round[][]): Row[] {
 async function idle(cluster: BrokerCluster) {
   await createTopic(cluster, "idle", IDLE_PARTITION_COUNT);
   await pause(IDLE_MS);
-  const before = cluster.brokerCpuSeconds();
+  const pids = cluster.brokers.map(({ pid }) => pid);
+  const before = pids.map((pid) => cpuSeconds(pid));
   await pause(IDLE_MS);
-  const spent = cluster.brokerCpuSeconds().map((after, i) => after - before[i]);
+  const spent = pids.map((pid, index) => cpuSeconds(pid) - before[index]);
   return {
     percent: Math.max(...spent) / IDLE_MS * 1000 * 100,
-    memoryMb: cluster.memoryMb(),
+    memoryMb: Math.max(...pids.map((pid) => memoryMb(pid, "VmRSS"))),
   };
 }
 
 try {
   // The first start unpacks a self-extracting file; it is not measured.
   await timed(kq, ["version"]);
-  for (const cluster of clusters) {
-    await cluster.start();
+  for (const name of ["kq", "kafka"] as const) {
+    const cluster = await startThreeBrokers({
+      name,
+      directory: `${work}/${name}`,
+      kq,
+      classPath,
+    });
+    clusters.push(cluster);
     await createTopic(cluster, "replicated", PARTITION_COUNT);
     await produce(cluster, 500_000, 100);
   }

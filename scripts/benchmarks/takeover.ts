@@ -13,9 +13,9 @@ import {
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import {
   BROKER_COUNT,
-  BrokerCluster,
-} from "../harness/brokers/broker_cluster.ts";
-import { ZnodeSession } from "../harness/ensemble/znode_session.ts";
+  startThreeBrokers,
+} from "../harness/brokers/cluster_presets.ts";
+import type { ZnodeSession } from "../harness/ensemble/znode_session.ts";
 import { timed } from "../harness/probe.ts";
 import { middle, ROUNDS } from "./report/table.ts";
 
@@ -27,11 +27,10 @@ const UNASKED_MS = 3000;
 
 const kq = Deno.args[0] ?? "dist/kq";
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
-const cluster = new BrokerCluster({
+const cluster = await startThreeBrokers({
   name: "kq",
   directory: work,
   kq,
-  classPath: "",
 });
 
 interface State {
@@ -92,27 +91,21 @@ async function takeOver(session: ZnodeSession): Promise<[number, number]> {
     ({ leader }) => leader !== id && leader >= 0,
   );
   await broker.start();
+  await broker.untilResponds();
   const last = (some: readonly State[]) =>
     Math.max(...some.map(({ changedMs }) => changedMs)) - killedMs;
   return [last(states.filter((_, i) => before[i].leader === id)), last(states)];
 }
 
 try {
-  await cluster.start();
   for (let i = 0; i < TOPIC_COUNT; i++) {
     await timed(kq, [
       ...["topic", "create", `wide-${i}`, "--partitions", `${PARTITIONS_EACH}`],
       ...["--replication-factor", `${BROKER_COUNT}`, "-b", cluster.addresses],
     ]);
   }
-  const session = new ZnodeSession({
-    ports: [cluster.coordinatorPort],
-    timeoutMs: 30_000,
-    problem: (text) => console.error(`bench: ${text}`),
-  });
   const times: [number, number][] = [];
-  for (let i = 0; i < ROUNDS; i++) times.push(await takeOver(session));
-  await session.abandon();
+  for (let i = 0; i < ROUNDS; i++) times.push(await takeOver(cluster.session));
   const [led, decided] = [0, 1].map((i) =>
     middle(times.map((both) => both[i]))
   );

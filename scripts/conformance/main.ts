@@ -1,7 +1,7 @@
 // Runs the suite on kq and on Apache Kafka: see scripts/conformance/run.
 
 import { parseArgs } from "node:util";
-import { BROKER_COUNT } from "../harness/brokers/broker_cluster.ts";
+import { BROKER_COUNT } from "../harness/brokers/cluster_presets.ts";
 import {
   freePort,
   type RunningBroker,

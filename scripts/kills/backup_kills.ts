@@ -24,7 +24,7 @@ import {
 } from "../../core/testing/scenarios/backup/workload.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
-import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
+import { startThreeBrokers } from "../harness/brokers/cluster_presets.ts";
 import { KraftCluster } from "../harness/brokers/kraft_cluster.ts";
 import { startKq } from "../harness/brokers/single_broker.ts";
 import { kqCommand } from "../harness/kq_process.ts";
@@ -101,14 +101,12 @@ async function startCluster(name: string, isKafka: boolean, isSingle: boolean) {
     const broker = await startKq({ work: directory, port: freePorts() });
     [bootstrap, end] = [`127.0.0.1:${broker.port}`, () => broker.stop()];
   } else {
-    const cluster = new BrokerCluster({
+    const cluster = await startThreeBrokers({
       name: "kq",
       directory,
       kq: Deno.env.get("KQ") ?? "scripts/kq",
-      classPath: "",
     });
     cleanUps.push(() => cluster.end());
-    await cluster.start();
     [bootstrap, end] = [cluster.addresses, () => cluster.end()];
   }
   cleanUps.push(end);

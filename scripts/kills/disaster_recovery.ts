@@ -6,14 +6,14 @@ import { existsSync } from "node:fs";
 import { pause } from "../../core/testing/wait_until.ts";
 import { CombinedLayout } from "./recovery/combined_layout.ts";
 import { EnsembleLayout } from "./recovery/ensemble_layout.ts";
-import { type Layout, RECORDS, Site, THREE } from "./recovery/site.ts";
+import { type Layout, RECORDS, RecoverySite, THREE } from "./recovery/site.ts";
 
-const LAYOUTS: Readonly<Record<string, new (site: Site) => Layout>> = {
+const LAYOUTS: Readonly<Record<string, new (site: RecoverySite) => Layout>> = {
   combined: CombinedLayout,
   ensemble: EnsembleLayout,
 };
 
-async function grow(site: Site, layout: Layout): Promise<void> {
+async function grow(site: RecoverySite, layout: Layout): Promise<void> {
   await layout.startFirst();
   await site.kq("wait cluster --for 120s");
   await site.createTopic("orders", 1);
@@ -30,7 +30,10 @@ async function grow(site: Site, layout: Layout): Promise<void> {
   );
 }
 
-async function recoverMetadata(site: Site, layout: Layout): Promise<void> {
+async function recoverMetadata(
+  site: RecoverySite,
+  layout: Layout,
+): Promise<void> {
   const backup = `${site.root}/backup`;
   await site.run(`coordinator backup ${layout.metadataDirectory} ${backup}`);
   await site.createTopic("young", 3);
@@ -52,7 +55,7 @@ async function recoverMetadata(site: Site, layout: Layout): Promise<void> {
   await site.verify("rebuild the metadata");
 }
 
-async function replaceDisk(site: Site, layout: Layout): Promise<void> {
+async function replaceDisk(site: RecoverySite, layout: Layout): Promise<void> {
   await site.stopNodes([2]);
   Deno.removeSync(site.data(2), { recursive: true });
   layout.start(2);
@@ -60,7 +63,10 @@ async function replaceDisk(site: Site, layout: Layout): Promise<void> {
 }
 
 /** A topic is removed from the coordinator by hand, so there is no tombstone. */
-async function recoverStrayLogs(site: Site, layout: Layout): Promise<void> {
+async function recoverStrayLogs(
+  site: RecoverySite,
+  layout: Layout,
+): Promise<void> {
   await site.createTopic("lost", 1);
   const holder = THREE.find((id) => existsSync(`${site.data(id)}/lost-0`))!;
   await layout.deleteZnodes(
@@ -83,7 +89,7 @@ if (!names.every((name) => Object.hasOwn(LAYOUTS, name))) {
   Deno.exit(2);
 }
 for (const name of names) {
-  const site = new Site(name);
+  const site = new RecoverySite(name);
   const layout = new LAYOUTS[name](site);
   try {
     for (

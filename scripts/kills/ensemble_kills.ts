@@ -22,7 +22,7 @@ import {
 } from "../harness/ensemble/ensemble_process.ts";
 import { differences, dumpTrees } from "../harness/ensemble/znode_dump.ts";
 import { CreateMode, ZnodeSession } from "../harness/ensemble/znode_session.ts";
-import { SecureSite } from "../harness/environment/secure_site.ts";
+import { LinkSecurity } from "../harness/environment/link_security.ts";
 import { repeatedChange } from "./ensemble/repeated_changes.ts";
 import { LOAD_PATH, ZnodeLoad } from "./ensemble/znode_load.ts";
 import { numberFlags } from "./flags.ts";
@@ -76,8 +76,8 @@ const ensemble = await makeOrSkip(kinds, work, SETTINGS, "kq", [
   ...Array<ServerKind>(flags.kqObservers).fill("kq"),
 ]);
 if (flags.secure === 1) {
-  const site = await SecureSite.make(work);
-  for (const server of ensemble.servers) site.secure(server);
+  const security = await LinkSecurity.make(work);
+  for (const server of ensemble.servers) security.secure(server);
 }
 const load = new ZnodeLoad({
   ports: ensemble.ports,

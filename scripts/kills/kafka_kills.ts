@@ -18,7 +18,7 @@ import {
   RequestFailure,
   ZnodeSession,
 } from "../harness/ensemble/znode_session.ts";
-import { SecureSite } from "../harness/environment/secure_site.ts";
+import { LinkSecurity } from "../harness/environment/link_security.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 import {
   JavaPrograms,
@@ -63,9 +63,9 @@ const ensemble = await makeOrSkip(
   ],
   work,
 );
-const site = flags.secure === 1 ? await SecureSite.make(work) : null;
+const security = flags.secure === 1 ? await LinkSecurity.make(work) : null;
 const ports = ensemble.servers.map((server) =>
-  site?.secure(server) ?? server.clientPort
+  security?.secure(server) ?? server.clientPort
 );
 
 /** One of Apache Kafka's brokers. */
@@ -79,7 +79,7 @@ class KafkaBroker {
     Deno.mkdirSync(this.#directory);
     const connect = ports.map((port) => `127.0.0.1:${port}`).join();
     const properties = {
-      ...site?.wayToCoordinator,
+      ...security?.coordinatorSettings,
       "broker.id": id,
       "zookeeper.connect": `${connect}/kafka`,
       "zookeeper.session.timeout.ms": SESSION_TIMEOUT_MS,

@@ -15,7 +15,7 @@ import { Application, PROGRAMS } from "./maintenance/applications.ts";
 import { FIRST_IDS } from "./maintenance/ensemble_machines.ts";
 import { isExpected } from "./maintenance/expected_errors.ts";
 import { PROCEDURES } from "./maintenance/procedures.ts";
-import { type Layout, Site } from "./maintenance/site.ts";
+import { type Layout, MaintenanceSite } from "./maintenance/site.ts";
 
 const { values: flags, positionals } = parseArgs({
   args: Deno.args,
@@ -64,7 +64,7 @@ function problem(text: string): void {
 }
 
 async function drill(layout: Layout): Promise<void> {
-  await using site = new Site(layout, `${work}/${layout}`);
+  await using site = new MaintenanceSite(layout, `${work}/${layout}`);
   await site.ensemble?.startServing(FIRST_IDS);
   await site.formatEmptyDisks();
   await site.start(FIRST_IDS);
@@ -84,7 +84,10 @@ async function drill(layout: Layout): Promise<void> {
 }
 
 /** Runs one procedure, and reports what the applications noticed of it. */
-async function observe(site: Site, procedure: string): Promise<void> {
+async function observe(
+  site: MaintenanceSite,
+  procedure: string,
+): Promise<void> {
   const { applications, layout } = site;
   const before = applications.map((each) => each.progress());
   const startMs = performance.now();
@@ -116,7 +119,7 @@ async function observe(site: Site, procedure: string): Promise<void> {
 
 /** Every acknowledged record must have reached the application's group, and must still be in the topic. */
 async function checkRecords(
-  site: Site,
+  site: MaintenanceSite,
   application: Application,
 ): Promise<void> {
   const { name } = application;

@@ -10,7 +10,7 @@ import { freePorts } from "../../core/testing/free_ports.ts";
 import { HoldingProxy } from "../../core/testing/fakes/holding_proxy.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";
-import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 
 const host = denoHost();
 const LOOPBACK = "127.0.0.1";
@@ -24,7 +24,7 @@ export class MirrorSite {
   brokers: readonly BrokerProcess[] = [];
   admin!: Admin;
   readonly #proxies: HoldingProxy[] = [];
-  #cluster: ReplicaCluster | null = null;
+  #cluster: BrokerCluster | null = null;
   #repairedMs = 0;
 
   constructor(readonly name: string) {}
@@ -39,11 +39,10 @@ export class MirrorSite {
     ];
     await Deno.mkdir(directory);
     if (brokerCount > 1) {
-      this.#cluster = await ReplicaCluster.start({
+      this.#cluster = await BrokerCluster.start({
         directory,
         brokerCount,
         overrides,
-        network: null,
         problem: console.error,
       });
     }

@@ -10,11 +10,11 @@
 // usage: scripts/deno run -A scripts/kills/mixed_cluster.ts --changes 2 --throughput 100
 
 import { pause } from "../../core/testing/wait_until.ts";
-import {
-  type Kind,
-  type MixedBroker,
-  MixedCluster,
-} from "../harness/brokers/mixed_brokers.ts";
+import type {
+  BrokerKind,
+  ClusterBroker,
+} from "../harness/brokers/cluster_broker.ts";
+import { openMixedCluster } from "../harness/brokers/cluster_presets.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 import {
   JavaPrograms,
@@ -23,6 +23,12 @@ import {
 } from "../harness/java/java_programs.ts";
 import { numberFlags } from "./flags.ts";
 import { checkKept } from "./replication/kept_records.ts";
+import {
+  leadersOf,
+  spreadLeaders,
+  untilIsr,
+  untilRegistered,
+} from "./replication/mixed_steps.ts";
 
 const flags = numberFlags(Deno.args, {
   /** Each round has three switches to kq and three back. */
@@ -49,46 +55,47 @@ const problem = (text: string) => {
   console.log(`PROBLEM ${text}`);
   problems.push(text);
 };
-const cluster = await MixedCluster.open({
+const cluster = await openMixedCluster({
   directory: work,
-  programs,
+  classPath,
   brokerCount: BROKER_COUNT,
   problem,
 });
 
 async function change(
-  broker: MixedBroker,
-  kind: Kind,
+  broker: ClusterBroker,
+  kind: BrokerKind,
   producer: VerifiedProducer,
 ): Promise<void> {
   const startMs = Date.now();
-  await broker.stop();
+  await broker.end("SIGTERM");
   await producer.untilMore(`${broker.name} stops`);
-  broker.start(kind);
-  await cluster.untilInSync(TOPIC, flags.partitions);
-  await cluster.electPreferred(TOPIC);
+  broker.kind = kind;
+  await broker.spawn();
+  await untilIsr(cluster, TOPIC, flags.partitions);
+  await spreadLeaders(cluster, TOPIC);
   await producer.untilMore("all brokers lead");
-  const count = (wanted: Kind) =>
+  const count = (wanted: BrokerKind) =>
     cluster.brokers.filter(({ kind }) => kind === wanted).length;
   console.log(
-    `${count("kq")} kq + ${count("Apache")} Apache: controller ${
+    `${count("kq")} kq + ${count("kafka")} Apache: controller ${
       (await cluster.controller())?.kind
-    }, leaders ${await cluster.leadersOf(TOPIC)}; longest pause ${
+    }, leaders ${await leadersOf(cluster, TOPIC)}; longest pause ${
       producer.longestPauseMs(startMs)
     } ms`,
   );
 }
 
 try {
-  for (const broker of cluster.brokers) broker.start("Apache");
-  await cluster.untilRegistered(BROKER_COUNT);
+  for (const broker of cluster.brokers) await broker.spawn();
+  await untilRegistered(cluster, BROKER_COUNT);
   const bootstrap = cluster.addresses;
   await programs.run("org.apache.kafka.tools.TopicCommand", [
     ...["--bootstrap-server", bootstrap, "--create", "--topic", TOPIC],
     ...["--partitions", `${flags.partitions}`],
     ...["--replication-factor", `${BROKER_COUNT}`],
   ]);
-  await cluster.untilInSync(TOPIC, flags.partitions);
+  await untilIsr(cluster, TOPIC, flags.partitions);
   const common = { bootstrap, topic: TOPIC, directory: work };
   const { throughput } = flags;
   const producer = new VerifiedProducer(programs, {
@@ -101,7 +108,7 @@ try {
   await producer.untilMore("the start");
   const changes = Array.from({ length: flags.rounds }, () => [
     ...cluster.brokers.map((broker) => [broker, "kq"] as const),
-    ...cluster.brokers.map((broker) => [broker, "Apache"] as const),
+    ...cluster.brokers.map((broker) => [broker, "kafka"] as const),
   ]).flat();
   for (const [broker, kind] of changes.slice(0, flags.changes || undefined)) {
     await change(broker, kind, producer);

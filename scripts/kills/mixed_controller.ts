@@ -12,11 +12,11 @@
 // usage: scripts/deno run -A scripts/kills/mixed_controller.ts --kq 2 --controller 3 --kills 1 --throughput 100
 
 import { waitUntil } from "../../core/testing/wait_until.ts";
+import type { ClusterBroker } from "../harness/brokers/cluster_broker.ts";
 import {
   INTERNAL_PARTITIONS,
-  type MixedBroker,
-  MixedCluster,
-} from "../harness/brokers/mixed_brokers.ts";
+  openMixedCluster,
+} from "../harness/brokers/cluster_presets.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 import {
   JavaPrograms,
@@ -25,6 +25,14 @@ import {
 } from "../harness/java/java_programs.ts";
 import { numberFlags } from "./flags.ts";
 import { checkKept } from "./replication/kept_records.ts";
+import {
+  existingStates,
+  leadersOf,
+  spreadLeaders,
+  untilIsr,
+  untilRegistered,
+  withoutController,
+} from "./replication/mixed_steps.ts";
 import {
   nameIn,
   TransactionalCopies,
@@ -63,14 +71,14 @@ const problem = (text: string) => {
   console.log(`PROBLEM ${text}`);
   problems.push(text);
 };
-const cluster = await MixedCluster.open({
+const cluster = await openMixedCluster({
   directory: work,
-  programs,
+  classPath,
   brokerCount: BROKER_COUNT,
   problem,
 });
 const bootstrap = cluster.addresses;
-const first = cluster.broker(flags.controller)!;
+const first = cluster.broker(flags.controller);
 const others = cluster.brokers.filter((broker) => broker !== first);
 
 async function topics(...args: string[]): Promise<void> {
@@ -86,7 +94,7 @@ const make = (topic: string, partitions: number, replicas = BROKER_COUNT) =>
     ...["--replication-factor", `${replicas}`],
   );
 
-function foldersOf({ dataDirectory }: MixedBroker, topic: string): string[] {
+function foldersOf({ dataDirectory }: ClusterBroker, topic: string): string[] {
   return [...Deno.readDirSync(dataDirectory)].map(({ name }) => name)
     .filter((name) =>
       name.startsWith(`${topic}-`) && !name.endsWith("-delete")
@@ -96,23 +104,26 @@ function foldersOf({ dataDirectory }: MixedBroker, topic: string): string[] {
 async function say(what: string): Promise<void> {
   const controller = await cluster.controller();
   console.log(
-    `${what}: controller ${controller?.name}, ${KEPT} led by ${await cluster
-      .leadersOf(KEPT)}, groups by ${await cluster.leadersOf(
-        "__consumer_offsets",
-      )}, transactions by ${await cluster.leadersOf("__transaction_state")}`,
+    `${what}: controller ${controller?.name}, ${KEPT} led by ${await leadersOf(
+      cluster,
+      KEPT,
+    )}, groups by ${await leadersOf(
+      cluster,
+      "__consumer_offsets",
+    )}, transactions by ${await leadersOf(cluster, "__transaction_state")}`,
   );
 }
 
 /** Changes topics while a broker that hosts their replicas is offline. */
-async function changeTopicsWithout(offline: MixedBroker): Promise<void> {
-  await offline.stop();
-  await cluster.untilInSync(KEPT, PARTITION_COUNT, BROKER_COUNT - 1);
+async function changeTopicsWithout(offline: ClusterBroker): Promise<void> {
+  await offline.end("SIGTERM");
+  await untilIsr(cluster, KEPT, PARTITION_COUNT, BROKER_COUNT - 1);
   await topics("--delete", "--topic", GONE);
   await make(LATE, 2, BROKER_COUNT - 1);
   await topics("--alter", "--topic", GROWN, "--partitions", "3");
-  await cluster.untilInSync(LATE, 2, BROKER_COUNT - 1);
-  offline.start();
-  await cluster.untilInSync(KEPT, PARTITION_COUNT);
+  await untilIsr(cluster, LATE, 2, BROKER_COUNT - 1);
+  await offline.spawn();
+  await untilIsr(cluster, KEPT, PARTITION_COUNT);
   await waitUntil(
     async () =>
       !(await cluster.children("/brokers/topics")).includes(GONE) &&
@@ -120,29 +131,22 @@ async function changeTopicsWithout(offline: MixedBroker): Promise<void> {
     `end of a deleted topic once ${offline.name} is back`,
   );
   await make(GONE, 2);
-  await cluster.untilInSync(GONE, 2);
-  await cluster.untilInSync(GROWN, 3, BROKER_COUNT - 1);
+  await untilIsr(cluster, GONE, 2);
+  await untilIsr(cluster, GROWN, 3, BROKER_COUNT - 1);
   await say(`topics have changed without ${offline.name}`);
 }
 
 async function killAndStart(
-  broker: MixedBroker,
+  broker: ClusterBroker,
   producer: VerifiedProducer,
 ): Promise<void> {
   const startMs = Date.now();
-  await broker.stop("SIGKILL");
+  await broker.end("SIGKILL");
   await producer.untilMore(`${broker.name} is killed`);
-  if (broker.kind === "Apache") {
-    // It exits at once if its previous registration still exists.
-    await waitUntil(
-      async () => await cluster.registered(broker) === null,
-      `end of the session of ${broker.name}`,
-    );
-  }
-  await cluster.startAgain(broker);
-  await cluster.untilRegistered(BROKER_COUNT);
-  await cluster.untilInSync(KEPT, PARTITION_COUNT);
-  await cluster.electPreferred(KEPT);
+  await cluster.register(broker);
+  await untilRegistered(cluster, BROKER_COUNT);
+  await untilIsr(cluster, KEPT, PARTITION_COUNT);
+  await spreadLeaders(cluster, KEPT);
   await say(
     `${broker.name} was killed, and is back; longest pause ${
       producer.longestPauseMs(startMs)
@@ -151,37 +155,37 @@ async function killAndStart(
 }
 
 /** A controller that is elected after a leader's return has not seen it go offline. */
-async function returnUnseen(broker: MixedBroker): Promise<void> {
-  const before = await cluster.states(KEPT);
-  await cluster.withoutController(async () => {
-    await broker.stop("SIGKILL");
-    await cluster.startAgain(broker);
+async function returnUnseen(broker: ClusterBroker): Promise<void> {
+  const before = await existingStates(cluster, KEPT);
+  await withoutController(cluster, async () => {
+    await broker.end("SIGKILL");
+    await cluster.register(broker);
   });
   await waitUntil(
     async () =>
-      (await cluster.states(KEPT)).every(({ leader_epoch }, index) =>
+      (await existingStates(cluster, KEPT)).every(({ leader_epoch }, index) =>
         leader_epoch > before[index].leader_epoch
       ),
     `new leader epoch after the return of ${broker.name}`,
   );
-  await cluster.untilInSync(KEPT, PARTITION_COUNT);
+  await untilIsr(cluster, KEPT, PARTITION_COUNT);
   await say(`${broker.name} was back before a controller was elected`);
 }
 
 try {
   for (const broker of cluster.brokers) {
-    broker.kind = broker.id <= flags.kq ? "kq" : "Apache";
+    broker.kind = broker.id <= flags.kq ? "kq" : "kafka";
   }
-  first.start();
-  await cluster.untilRegistered(1);
-  for (const broker of others) broker.start();
-  await cluster.untilRegistered(BROKER_COUNT);
+  await first.spawn();
+  await untilRegistered(cluster, 1);
+  for (const broker of others) await broker.spawn();
+  await untilRegistered(cluster, BROKER_COUNT);
   await make(KEPT, PARTITION_COUNT);
   await make(COPIED, PARTITION_COUNT);
   // New partitions need as many live brokers as they have replicas.
   await make(GROWN, 1, BROKER_COUNT - 1);
   await make(GONE, 2);
-  await cluster.untilInSync(KEPT, PARTITION_COUNT);
+  await untilIsr(cluster, KEPT, PARTITION_COUNT);
   const common = { bootstrap, topic: KEPT, directory: work };
   const { throughput } = flags;
   const producer = new VerifiedProducer(programs, {
@@ -199,8 +203,8 @@ try {
     partitionCount: PARTITION_COUNT,
     internalPartitionCount: INTERNAL_PARTITIONS,
   });
-  await cluster.untilInSync("__transaction_state", INTERNAL_PARTITIONS);
-  await cluster.electPreferred(KEPT);
+  await untilIsr(cluster, "__transaction_state", INTERNAL_PARTITIONS);
+  await spreadLeaders(cluster, KEPT);
   await say("all brokers lead");
   const other = others.find(({ kind }) => kind !== first.kind) ?? others[0];
   await changeTopicsWithout(other);
@@ -208,7 +212,7 @@ try {
   for (const broker of killed.slice(0, flags.kills)) {
     await killAndStart(broker, producer);
   }
-  if (other.kind !== first.kind) await returnUnseen(cluster.broker(1)!);
+  if (other.kind !== first.kind) await returnUnseen(cluster.broker(1));
   await producer.stop();
   const { records, is } = await checkKept(
     producer.acknowledged(),

@@ -18,10 +18,8 @@ import {
 } from "../../core/testing/segment_values.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
-import {
-  type ClusterBroker,
-  ReplicaCluster,
-} from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
+import type { ClusterBroker } from "../harness/brokers/cluster_broker.ts";
 import { numberFlags } from "./flags.ts";
 
 const flags = numberFlags(Deno.args, {
@@ -49,9 +47,8 @@ function problem(text: string): void {
   problems.push(text);
 }
 
-const dataOf = ({ id }: ClusterBroker) => `${work}/broker-${id}/data`;
 const segmentOf = (broker: ClusterBroker, { name }: Topic) =>
-  `${dataOf(broker)}/${name}-0/${FIRST_SEGMENT}`;
+  `${broker.dataDirectory}/${name}-0/${FIRST_SEGMENT}`;
 
 function readIfPresent(path: string): Uint8Array {
   try {
@@ -75,7 +72,7 @@ function valuesOn(
 
 /** Records below this offset are on disk. With flush.messages=1 that is all acknowledged records. */
 function syncedEnd(broker: ClusterBroker, topic: Topic): number {
-  const path = `${dataOf(broker)}/recovery-point-offset-checkpoint`;
+  const path = `${broker.dataDirectory}/recovery-point-offset-checkpoint`;
   const text = new TextDecoder().decode(readIfPresent(path));
   const point = new RegExp(`^${topic.name} 0 (\\d+)$`, "m").exec(text)?.[1];
   return Math.max(
@@ -116,7 +113,7 @@ async function cutPower(round: number): Promise<void> {
   const before = valuesOn(victims, cached);
   const damages = victims.map((broker) => {
     for (const name of [".kq-boot", ".kq-registration"]) {
-      const path = `${dataOf(broker)}/${name}`;
+      const path = `${broker.dataDirectory}/${name}`;
       if (readIfPresent(path).length > 0) Deno.removeSync(path);
     }
     damage(broker, flushed);
@@ -172,7 +169,7 @@ async function send(topic: Topic, value: string): Promise<void> {
 }
 
 console.log(`seed ${flags.seed}: ${flags.rounds} power cuts`);
-const cluster = await ReplicaCluster.start({
+const cluster = await BrokerCluster.start({
   directory: work,
   brokerCount: 3,
   overrides: [
@@ -180,7 +177,6 @@ const cluster = await ReplicaCluster.start({
     "zookeeper.session.timeout.ms=3000",
     "zookeeper.connection.timeout.ms=60000",
   ],
-  network: null,
   problem,
 });
 const config = {

@@ -14,10 +14,8 @@ import { createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
-import {
-  type ClusterBroker,
-  ReplicaCluster,
-} from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
+import type { ClusterBroker } from "../harness/brokers/cluster_broker.ts";
 import { numberFlags } from "./flags.ts";
 import {
   leftovers,
@@ -86,7 +84,7 @@ async function killAndStart(broker: ClusterBroker): Promise<void> {
   await broker.start();
 }
 
-const cluster = await ReplicaCluster.start({
+const cluster = await BrokerCluster.start({
   directory: work,
   brokerCount: BROKERS,
   isSecure: flags.secure === 1,
@@ -101,7 +99,6 @@ const cluster = await ReplicaCluster.start({
     "group.initial.rebalance.delay.ms=0",
     "log.segment.delete.delay.ms=1000",
   ],
-  network: null,
   problem,
 });
 const admin = createAdmin(host, {
@@ -204,7 +201,7 @@ try {
     leftovers(admin, {
       readZnode: (path) => cluster.read(path),
       dataDirectories: new Map(
-        cluster.brokers.map(({ id }) => [id, `${work}/broker-${id}/data`]),
+        cluster.brokers.map(({ id, dataDirectory }) => [id, dataDirectory]),
       ),
     }), CLEAN_MAX_MS);
   left.forEach(problem);

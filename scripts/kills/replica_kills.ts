@@ -16,7 +16,7 @@
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
-import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import { Standstills } from "../harness/brokers/standstills.ts";
 import {
   enterOwnNetwork,
@@ -104,11 +104,15 @@ function problem(text: string): void {
 console.log(
   `seed ${flags.seed}: ${flags.seconds} s, a fault each ${flags.every} s`,
 );
-const cluster = await ReplicaCluster.start({
+const cluster = await BrokerCluster.start({
   directory: work,
   brokerCount: flags.brokers,
   brokersPerMachine: flags.perMachine,
-  apache: { count: flags.kafka, classPath },
+  apache: {
+    count: flags.kafka,
+    classPath,
+    jvmFlags: ["-XX:TieredStopAtLevel=1"],
+  },
   isSecure: flags.secure === 1,
   isKraft: flags.kraft === 1,
   overrides: [
@@ -149,9 +153,9 @@ async function untilInSync(): Promise<void> {
     flags.partitions,
     {
       limitMs: IN_SYNC_MAX_MS,
-      onEnded: ({ id, lastWords, apache }) => {
+      onEnded: ({ id, lastWords, kind }) => {
         say(`  broker ${id} has ended, and is started again: ${lastWords}`);
-        if (apache === null && !MAY_END.test(lastWords)) {
+        if (kind === "kq" && !MAY_END.test(lastWords)) {
           problem(`broker ${id}: ${lastWords}`);
         }
       },

@@ -13,7 +13,7 @@ import { createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
-import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import { kqCommand } from "../harness/kq_process.ts";
 import { untilNone } from "./replication/moved_partitions.ts";
 import { ReplicaClients } from "./replication/replica_clients.ts";
@@ -36,7 +36,7 @@ const problem = (text: string): void => void problems.push(text);
 
 const released = [await releasedCommand(release, work)];
 
-const cluster = await ReplicaCluster.start({
+const cluster = await BrokerCluster.start({
   directory: work,
   brokerCount: 3,
   isKraft: layout === "combined",
@@ -48,7 +48,6 @@ const cluster = await ReplicaCluster.start({
     "transaction.state.log.num.partitions=5",
     "group.initial.rebalance.delay.ms=0",
   ],
-  network: null,
   problem,
 });
 const admin = createAdmin(host, { "bootstrap.servers": cluster.addresses });

@@ -14,7 +14,7 @@ import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { clusterHealth } from "../../core/tools/health/cluster_health.ts";
 import { verifyReplicas } from "../../core/tools/health/verify_replicas.ts";
-import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import { numberFlags } from "./flags.ts";
 import { untilNone } from "./replication/moved_partitions.ts";
 import { ReplicaClients } from "./replication/replica_clients.ts";
@@ -36,7 +36,7 @@ const problems: string[] = [];
 const problem = (text: string): void => void problems.push(text);
 
 console.log(`seed ${flags.seed}`);
-const cluster = await ReplicaCluster.start({
+const cluster = await BrokerCluster.start({
   directory: work,
   brokerCount: 5,
   isKraft: true,
@@ -49,7 +49,6 @@ const cluster = await ReplicaCluster.start({
     "transaction.state.log.num.partitions=5",
     "group.initial.rebalance.delay.ms=0",
   ],
-  network: null,
   problem,
 });
 const admin = createAdmin(host, { "bootstrap.servers": cluster.addresses });

@@ -22,7 +22,7 @@ import {
 } from "../../core/client/share/share_consumer.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { waitUntil } from "../../core/testing/wait_until.ts";
-import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import { numberFlags } from "./flags.ts";
 
 const flags = numberFlags(Deno.args, {
@@ -238,10 +238,9 @@ async function readDeadLetters(): Promise<number> {
 
 const host = denoHost();
 const directory = await Deno.makeTempDir({ prefix: "kq-share-kills-" });
-const cluster = await ReplicaCluster.start({
+const cluster = await BrokerCluster.start({
   directory,
   brokerCount: 3,
-  network: null,
   problem,
   overrides: [
     "min.insync.replicas=2",

@@ -11,7 +11,7 @@ import { ConfigResourceType, createAdmin } from "../../core/client/admin.ts";
 import { createProducer } from "../../core/client/producer.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { waitUntil } from "../../core/testing/wait_until.ts";
-import { ReplicaCluster } from "../harness/brokers/replica_cluster.ts";
+import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import { denoCommand, KqProcess } from "../harness/kq_process.ts";
 import { ManagedProcess } from "../harness/process.ts";
 import { numberFlags } from "./flags.ts";
@@ -92,10 +92,9 @@ async function offsets() {
 const directory = await Deno.makeTempDir({ prefix: "kq-worker-kills-" });
 const [target, outage] = [`${directory}/done`, `${directory}/outage`];
 Deno.writeTextFileSync(target, "");
-const cluster = await ReplicaCluster.start({
+const cluster = await BrokerCluster.start({
   directory,
   brokerCount: 3,
-  network: null,
   problem,
   overrides: [
     "min.insync.replicas=2",

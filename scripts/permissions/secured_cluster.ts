@@ -8,6 +8,7 @@ import {
 } from "../../core/testing/fixtures/command_world.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { KraftCluster, runKq } from "../harness/brokers/kraft_cluster.ts";
+import { mustRun } from "../harness/commands.ts";
 import { KqProcess } from "../harness/kq_process.ts";
 import type { Properties } from "../harness/properties.ts";
 
@@ -76,7 +77,7 @@ export class SecuredCluster {
   }
 
   async start(): Promise<void> {
-    await runCommand([
+    await mustRun([
       "certs",
       "create",
       `${this.directory}/certs`,

@@ -10,7 +10,7 @@ import {
 } from "../../../core/testing/fixtures/certificates.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { pause, waitUntil } from "../../../core/testing/wait_until.ts";
-import { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
+import { startThreeBrokers } from "../../harness/brokers/cluster_presets.ts";
 import {
   KraftCluster,
   type KraftNode,
@@ -196,15 +196,13 @@ export async function startClusters(
   for (const [index, kq] of builds.entries()) {
     const dataDirectory = `${directory}/cluster-${index}`;
     await Deno.mkdir(dataDirectory);
-    const cluster = new BrokerCluster({
+    const cluster = await startThreeBrokers({
       name: "kq",
       kq,
       directory: dataDirectory,
-      classPath: "",
       settings: KQ_SETTINGS,
     });
     stack.defer(() => cluster.end());
-    await cluster.start();
     const { brokers } = cluster;
     targets.push({
       name: "kq",

@@ -7,9 +7,8 @@ import {
   type ZooKeeperClient,
 } from "../../../core/client/zookeeper/zookeeper_client.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
-import { freePorts } from "../../../core/testing/free_ports.ts";
 import {
-  Ensemble,
+  BenchmarkEnsemble,
   type Programs,
 } from "../../harness/ensemble/benchmark_ensemble.ts";
 import { timed } from "../../harness/probe.ts";
@@ -33,10 +32,9 @@ interface TreeGrowthOptions {
 export async function treeGrowth(
   { programs, directory, znodeCount, writeCount }: TreeGrowthOptions,
 ): Promise<Row[]> {
-  const ensemble = await Ensemble.start(programs, {
+  const ensemble = await BenchmarkEnsemble.start(programs, {
     name: "kq",
     serverCount: 1,
-    firstPort: freePorts(3),
     directory,
   });
   try {

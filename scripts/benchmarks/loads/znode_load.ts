@@ -2,7 +2,7 @@
 // runs in its own process, receives one load after another, and keeps its sessions in
 // between.
 
-import type { Ensemble } from "../../harness/ensemble/benchmark_ensemble.ts";
+import type { BenchmarkEnsemble } from "../../harness/ensemble/benchmark_ensemble.ts";
 
 export interface ZnodeLoadPlan {
   readonly sessionCount: number;
@@ -27,14 +27,14 @@ const OUTSTANDING_ALL = 2000;
  * coordinator.
  */
 export class ZnodeLoad {
-  readonly #ensemble: Ensemble;
+  readonly #ensemble: BenchmarkEnsemble;
   readonly #process: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #output: ReadableStreamDefaultReader<string>;
   #text = "";
 
   /** @param classPath Contains the program, followed by ZooKeeper's client. */
-  constructor(classPath: string, ensemble: Ensemble) {
+  constructor(classPath: string, ensemble: BenchmarkEnsemble) {
     this.#ensemble = ensemble;
     this.#process = new Deno.Command("java", {
       args: [

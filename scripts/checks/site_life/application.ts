@@ -3,7 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { equal } from "node:assert/strict";
 import { ManagedProcess } from "../../harness/process.ts";
-import { type Site, TIMEOUT_MS } from "./site.ts";
+import { type GuideSite, TIMEOUT_MS } from "./site.ts";
 
 const PROGRAM = fileURLToPath(new URL("team.py", import.meta.url));
 
@@ -11,7 +11,7 @@ export class Application implements AsyncDisposable {
   #process: ManagedProcess | null = null;
 
   constructor(
-    private readonly site: Site,
+    private readonly site: GuideSite,
     private readonly python: string,
     readonly team: "shop" | "billing",
   ) {}

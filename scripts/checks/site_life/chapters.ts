@@ -10,7 +10,7 @@ import {
 } from "node:assert/strict";
 import { eventually } from "../../../core/testing/wait_until.ts";
 import type { Application } from "./application.ts";
-import { type Site, TIMEOUT_MS } from "./site.ts";
+import { type GuideSite, TIMEOUT_MS } from "./site.ts";
 
 export interface Chapter {
   /** Left out with --quick. */
@@ -26,7 +26,7 @@ const WAIT = { timeoutMs: TIMEOUT_MS, intervalMs: 1000 };
 
 /** By the section's heading. */
 export function chapters(
-  site: Site,
+  site: GuideSite,
   shop: Application,
   billing: Application,
 ): Record<string, Chapter> {

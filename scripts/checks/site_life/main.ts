@@ -11,7 +11,7 @@ import { debianTool, pythonWith } from "../../harness/install/install.ts";
 import { startMinio } from "../../harness/object_servers.ts";
 import { Application } from "./application.ts";
 import { chapters } from "./chapters.ts";
-import { Site } from "./site.ts";
+import { GuideSite } from "./site.ts";
 
 const GUIDE = "docs/operate/production.md";
 const SETUP_COMMANDS_MAX = 5;
@@ -44,7 +44,7 @@ function headingOf({ outputLine }: Step): string {
   )!.slice(3);
 }
 
-async function runStep(site: Site, step: Step): Promise<void> {
+async function runStep(site: GuideSite, step: Step): Promise<void> {
   const { command, shown } = step;
   const file = /^cat (\S+)$/.exec(command)?.[1];
   if (file !== undefined) return site.write(file, `${shown!.join("\n")}\n`);
@@ -67,7 +67,7 @@ async function followGuide(work: string): Promise<void> {
     "confluent-kafka==2.16.1",
   ]);
   await using store = await startMinio(work);
-  await using site = new Site(work, store);
+  await using site = new GuideSite(work, store);
   await using shop = new Application(site, python, "shop");
   await using billing = new Application(site, python, "billing");
   for (const signal of ["SIGINT", "SIGTERM"] as const) {

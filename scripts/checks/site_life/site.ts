@@ -11,7 +11,7 @@ export const TIMEOUT_MS = 300_000;
 const STAND_INS = fileURLToPath(new URL("bin", import.meta.url));
 const HOSTS = ["kq1", "kq2", "kq3", "kq4"];
 
-export class Site implements AsyncDisposable {
+export class GuideSite implements AsyncDisposable {
   /** The first of each host's four ports. */
   readonly ports: readonly number[];
   /** What the guide says, and what stands for it here. */

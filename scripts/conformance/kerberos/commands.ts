@@ -13,14 +13,14 @@ import {
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { eventually, waitUntil } from "../../../core/testing/wait_until.ts";
 import { FOREIGN_REALM } from "../../harness/environment/kerberos_realm.ts";
-import { BROKER, ignore, outputOf, Site } from "./site.ts";
+import { BROKER, ignore, KerberosSite, outputOf } from "./site.ts";
 
 const METADATA = exchange(metadataRequest, metadataResponse);
 const READ = "consume orders --from-offset 0 --until-end";
 const WAIT = { timeoutMs: 60_000, intervalMs: 500 };
 
 Deno.test("commands authenticate with Kerberos", { ignore }, async (t) => {
-  await using site = new Site();
+  await using site = new KerberosSite();
   const { realm } = site;
   const alice = site.as("alice");
   const httpAddress = `127.0.0.1:${freePorts()}`;

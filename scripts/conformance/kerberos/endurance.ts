@@ -13,7 +13,7 @@ import { KERBEROS_MODULE } from "../../../core/platform/security/sasl/jaas_login
 import { pause, waitUntil } from "../../../core/testing/wait_until.ts";
 import { FOREIGN_REALM } from "../../harness/environment/kerberos_realm.ts";
 import { memoryMb } from "../../harness/probe.ts";
-import { BROKER, ignore, outputOf, run, Site } from "./site.ts";
+import { BROKER, ignore, KerberosSite, outputOf, run } from "./site.ts";
 
 const LIFETIME_MS = 20_000;
 const LOGIN_COUNT = 10_000;
@@ -22,7 +22,10 @@ const GROWTH_MAX_MB = 5;
 Deno.test("consumers and three nodes outlive three ticket lifetimes", {
   ignore,
 }, async () => {
-  await using site = new Site("-maxlife", `${LIFETIME_MS / 1000} seconds`);
+  await using site = new KerberosSite(
+    "-maxlife",
+    `${LIFETIME_MS / 1000} seconds`,
+  );
   const cluster = await site.addCluster(3, {
     "connections.max.reauth.ms": "8000",
   });
@@ -85,7 +88,7 @@ Deno.test(
   "memory stays level over good and bad authentications",
   { ignore },
   async () => {
-    await using site = new Site();
+    await using site = new KerberosSite();
     const cluster = await site.addCluster();
     await cluster.startKq();
     const foreigner = `alice@${FOREIGN_REALM}`;
@@ -141,7 +144,7 @@ Deno.test(
   "an exit during calls of the library keeps its code",
   { ignore },
   async () => {
-    await using site = new Site();
+    await using site = new KerberosSite();
     await site.realm.start();
     const program = site.write(
       "exit.js",

@@ -12,7 +12,14 @@ import {
 import { eventually, pause } from "../../../core/testing/wait_until.ts";
 import { debianTool } from "../../harness/install/install.ts";
 import { kqCommand } from "../../harness/kq_process.ts";
-import { BROKER, ignore, outputOf, type Result, run, Site } from "./site.ts";
+import {
+  BROKER,
+  ignore,
+  KerberosSite,
+  outputOf,
+  type Result,
+  run,
+} from "./site.ts";
 
 const LIST = "topic list";
 
@@ -27,7 +34,7 @@ async function expectError(
 }
 
 Deno.test("Kerberos errors have a remedy", { ignore }, async (t) => {
-  await using site = new Site("+requires_preauth");
+  await using site = new KerberosSite("+requires_preauth");
   const { realm } = site;
   const alice = site.as("alice");
   const cluster = await site.addCluster();

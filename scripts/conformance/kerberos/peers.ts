@@ -5,13 +5,13 @@
 import { equal, match } from "node:assert/strict";
 import { debianTool } from "../../harness/install/install.ts";
 import { KAFKA_4, runKafkaTool } from "../../harness/java/apache_kafka.ts";
-import { ignore, outputOf, run, Site } from "./site.ts";
+import { ignore, KerberosSite, outputOf, run } from "./site.ts";
 
 Deno.test(
   "kcat and the Java client authenticate to kq",
   { ignore },
   async () => {
-    await using site = new Site("+requires_preauth");
+    await using site = new KerberosSite("+requires_preauth");
     await (await site.addCluster()).startKq();
     await debianTool(
       `/usr/lib/${Deno.build.arch}-linux-gnu/sasl2/libgssapiv2.so`,
@@ -51,7 +51,7 @@ Deno.test(
 );
 
 Deno.test("kq authenticates to Apache Kafka", { ignore }, async () => {
-  await using site = new Site("+requires_preauth");
+  await using site = new KerberosSite("+requires_preauth");
   await (await site.addCluster()).startKafka();
   const read = "consume orders --from-offset 0 --until-end";
   await outputOf(

@@ -76,7 +76,7 @@ export async function outputOf(result: Promise<Result>): Promise<string> {
 }
 
 /** alice is a super user, and bob has no permissions. */
-export class Site {
+export class KerberosSite {
   readonly directory: string = Deno.makeTempDirSync({ prefix: "kq-kerberos-" });
   readonly realm: KerberosRealm = new KerberosRealm(this.directory);
   readonly #clusters: KraftCluster[] = [];

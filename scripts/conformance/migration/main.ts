@@ -16,7 +16,7 @@ import { KqProcess } from "../../harness/kq_process.ts";
 import type { ManagedProcess } from "../../harness/process.ts";
 import { writeProperties } from "../../harness/properties.ts";
 import { Shop, WAIT } from "./shop.ts";
-import { Site } from "./site.ts";
+import { MigrationSite } from "./site.ts";
 import { runSteps } from "./steps.ts";
 
 const ODD_TOPICS = [
@@ -31,7 +31,10 @@ const HISTORY_MS = 60 * 86_400_000;
 const work = await Deno.makeTempDir({ prefix: "kq-migration-" });
 const flowFile = `${work}/mirror.properties`;
 const tools = await JavaTools.open(KAFKA_4);
-const [kafka, kq] = [new Site(tools, work), new Site(tools, work)];
+const [kafka, kq] = [
+  new MigrationSite(tools, work),
+  new MigrationSite(tools, work),
+];
 const shop = new Shop(work);
 const processes: ManagedProcess[] = [];
 

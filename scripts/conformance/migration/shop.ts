@@ -8,7 +8,7 @@ import { SMALL_JVM, toolArgs } from "../../harness/java/apache_kafka.ts";
 import { ManagedProcess } from "../../harness/process.ts";
 import { writeProperties } from "../../harness/properties.ts";
 import { withProgram } from "../suite/java_program.ts";
-import type { Site } from "./site.ts";
+import type { MigrationSite } from "./site.ts";
 
 export const WAIT = { timeoutMs: 240_000, intervalMs: 2000 };
 const BATCH_SIZE = 50;
@@ -30,7 +30,7 @@ export class Shop {
 
   constructor(readonly work: string) {}
 
-  async start(site: Site): Promise<void> {
+  async start(site: MigrationSite): Promise<void> {
     const folder = await Deno.makeTempDir({ dir: this.work });
     const files = [
       `${folder}/streams.properties`,
@@ -98,7 +98,7 @@ export class Shop {
     await this.#process?.end("SIGTERM", WAIT.timeoutMs);
   }
 
-  async produce(site: Site): Promise<void> {
+  async produce(site: MigrationSite): Promise<void> {
     const lines = numbers(
       this.#producedCount,
       this.#producedCount += BATCH_SIZE,
@@ -113,7 +113,7 @@ export class Shop {
     }
   }
 
-  async expectEachOnce(site: Site): Promise<void> {
+  async expectEachOnce(site: MigrationSite): Promise<void> {
     const count = this.#producedCount,
       timeout = `--timeout-ms ${WAIT.timeoutMs}`;
     const jobs = await site.run(
@@ -133,11 +133,11 @@ export class Shop {
   }
 
   /** An order that was counted twice shows only as a surplus at the end. */
-  expectNoMoreCounts(site: Site): Promise<void> {
+  expectNoMoreCounts(site: MigrationSite): Promise<void> {
     return this.#expectCounts(site, "--timeout-ms 10000");
   }
 
-  async #expectCounts(site: Site, limits: string): Promise<void> {
+  async #expectCounts(site: MigrationSite, limits: string): Promise<void> {
     const counts = await site.run(
       "consume",
       `--topic shop.counts --partition 0 --offset earliest --isolation-level read_committed ${limits}`,

@@ -24,7 +24,7 @@ const SILENCE_MS = 15_000;
 
 type User = "admin" | "app";
 
-export class Site {
+export class MigrationSite {
   /** Without authentication, for the broker itself and for creating users. */
   readonly port = freePort();
   readonly address = `127.0.0.1:${freePort()}`;

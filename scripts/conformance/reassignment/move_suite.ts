@@ -3,7 +3,7 @@
 //
 // Their output on Apache Kafka is saved, so that a quick run does not need it.
 
-import { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
+import { startThreeBrokers } from "../../harness/brokers/cluster_presets.ts";
 import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
 import { JavaTools } from "../../harness/java/java_tools.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
@@ -35,7 +35,7 @@ async function runOn(
 ): Promise<void> {
   const directory = `${work}/${name}`;
   await Deno.mkdir(directory, { recursive: true });
-  const cluster = new BrokerCluster({
+  const cluster = await startThreeBrokers({
     name,
     directory,
     kq: Deno.env.get("KQ") ?? "scripts/kq",
@@ -44,7 +44,6 @@ async function runOn(
     settings: { "min.insync.replicas": "1" },
   });
   try {
-    await cluster.start();
     const command = new MoveTools(cluster, tools, directory);
     for (const [title, scenario] of moveScenarios) {
       await feature(title, async () => {

@@ -68,7 +68,7 @@ export class MoveTools {
 
   /** One of the two log directories of a broker. */
   logDirectory(id: number, place: 0 | 1): string {
-    return this.#cluster.logDirectories(id)[place];
+    return this.#cluster.broker(id).logDirectories[place];
   }
 
   /** The output recorded since the last call. */

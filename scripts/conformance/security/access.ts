@@ -24,12 +24,14 @@ import {
 } from "../../../core/testing/access_requests.ts";
 import { TestClient } from "../../../core/testing/fixtures/broker_fixture.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { ClusterBroker } from "../../harness/brokers/broker_cluster.ts";
+import { waitForBroker } from "../../harness/brokers/single_broker.ts";
 import {
   DEFAULT_SETTINGS,
   ServerProcess,
 } from "../../harness/ensemble/ensemble_process.ts";
 import { kafkaClassPath, toolArgs } from "../../harness/java/apache_kafka.ts";
+import { ManagedProcess } from "../../harness/process.ts";
+import { writeProperties } from "../../harness/properties.ts";
 import type { Cell } from "../report/cell.ts";
 import { compareTools, toolResults } from "./access_tools.ts";
 
@@ -126,33 +128,24 @@ async function resultsOf({ name, coordinator, work, classPath }: {
   readonly classPath: string;
 }): Promise<Side> {
   const askersPort = freePorts();
-  const broker = new ClusterBroker(1, async (id, port) => {
-    const file = `${work}/${name}.properties`;
-    await Deno.writeTextFile(
-      file,
-      Object.entries({
-        "broker.id": id,
-        "zookeeper.connect": `${coordinator}/${name}`,
-        "listeners": `PLAINTEXT://127.0.0.1:${port},SIX://[::1]:${askersPort}`,
-        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SIX:PLAINTEXT",
-        "inter.broker.listener.name": "PLAINTEXT",
-        "log.dirs": `${work}/${name}-data`,
-        "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
-        "offsets.topic.replication.factor": 1,
-        "transaction.state.log.replication.factor": 1,
-        "transaction.state.log.min.isr": 1,
-      }).map(([key, value]) => `${key}=${value}\n`).join(""),
-    );
-    return name === "kq"
-      ? [
-        Deno.env.get("KQ") ?? "scripts/kq",
-        "broker",
-        "start",
-        "--config",
-        file,
-      ]
-      : ["java", ...toolArgs(classPath, "kafka.Kafka", [file])];
+  const port = freePorts();
+  const file = `${work}/${name}.properties`;
+  writeProperties(file, {
+    "broker.id": 1,
+    "zookeeper.connect": `${coordinator}/${name}`,
+    "listeners": `PLAINTEXT://127.0.0.1:${port},SIX://[::1]:${askersPort}`,
+    "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SIX:PLAINTEXT",
+    "inter.broker.listener.name": "PLAINTEXT",
+    "log.dirs": `${work}/${name}-data`,
+    "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+    "offsets.topic.replication.factor": 1,
+    "transaction.state.log.replication.factor": 1,
+    "transaction.state.log.min.isr": 1,
   });
+  const command = name === "kq"
+    ? [Deno.env.get("KQ") ?? "scripts/kq", "broker", "start", "--config", file]
+    : ["java", ...toolArgs(classPath, "kafka.Kafka", [file])];
+  let broker: ManagedProcess | undefined;
   const host = denoHost();
   const rules = await openRules(host, coordinator, name);
   const change = async (changed: readonly RulesAbout[], isIn: boolean) => {
@@ -169,8 +162,9 @@ async function resultsOf({ name, coordinator, work, classPath }: {
   try {
     // The broker also sends requests to itself, from startup on.
     for (const each of OWNERS) await rules.store.change(each, () => each.rules);
-    await broker.start();
-    await prepare(await connectTo("127.0.0.1", broker.port));
+    broker = new ManagedProcess(command, null);
+    await waitForBroker(broker, port);
+    await prepare(await connectTo("127.0.0.1", port));
     const results: Record<string, AccessResults[string]> = {};
     for (const asker of Object.keys(askers)) {
       const their = rulesOf(asker, { principal: ANONYMOUS, host: ASKERS_HOST });
@@ -180,10 +174,10 @@ async function resultsOf({ name, coordinator, work, classPath }: {
       client.io.close();
       await change(their, false);
     }
-    return { results, tools: await toolResults(classPath, broker.port) };
+    return { results, tools: await toolResults(classPath, port) };
   } finally {
     await rules.close();
-    await broker.end("SIGTERM");
+    await broker?.end("SIGTERM");
   }
 }
 

@@ -1,6 +1,6 @@
 // Three brokers instead of one, so that all topics have three replicas.
 
-import { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
+import { startThreeBrokers } from "../../harness/brokers/cluster_presets.ts";
 import type {
   RunningBroker,
   StartOptions,
@@ -19,28 +19,23 @@ export function startReplicated(
     if (classPath === null && name === "kafka") {
       throw new Error("Cannot have Apache Kafka here: it takes Java and Maven");
     }
-    const cluster = new BrokerCluster({
+    const cluster = await startThreeBrokers({
       name,
       directory: `${work}/${name}-cluster`,
       kq: Deno.env.get("KQ") ?? "scripts/kq",
       classPath: classPath ?? "",
       settings: name === "kq" ? settings : withoutNewerGroups(settings),
     });
-    try {
-      await cluster.start();
-    } catch (error) {
-      await cluster.end();
-      throw error;
-    }
     const [first] = cluster.brokers;
     return {
       port: first.port,
-      dataDirectory: cluster.dataDirectory(first.id),
+      dataDirectory: first.dataDirectory,
       bootstrap: cluster.addresses,
       killInTurn: async () => {
         for (const broker of cluster.brokers) {
           await broker.end("SIGKILL");
-          await cluster.startAgain(broker);
+          await broker.start();
+          await broker.untilResponds();
           await new Promise((done) => setTimeout(done, REST_MS));
         }
       },

@@ -11,7 +11,7 @@ import { runCommand } from "../../../core/testing/fixtures/command_world.ts";
 import { parseProperties } from "../../../core/platform/config/properties.ts";
 import { eventually } from "../../../core/testing/wait_until.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
-import { MixedCluster } from "../../harness/brokers/mixed_brokers.ts";
+import { openMixedCluster } from "../../harness/brokers/cluster_presets.ts";
 import {
   KAFKA_3,
   KAFKA_4,
@@ -19,7 +19,6 @@ import {
   SMALL_JVM,
 } from "../../harness/java/apache_kafka.ts";
 import { compileProgram } from "../../harness/java/compile.ts";
-import { JavaPrograms } from "../../harness/java/java_programs.ts";
 import { LineProcess } from "../../harness/line_process.ts";
 import { variableMixes } from "./variable_mixes.ts";
 
@@ -107,26 +106,26 @@ async function swapKraftNode(
 
 async function swapZookeeperBroker(directory: string): Promise<void> {
   await Deno.mkdir(directory);
-  const cluster = await MixedCluster.open({
+  const cluster = await openMixedCluster({
     directory,
-    programs: new JavaPrograms(await requireKafkaClassPath(KAFKA_3)),
+    classPath: await requireKafkaClassPath(KAFKA_3),
     brokerCount: 1,
     problem: fail,
   });
   try {
     const [broker] = cluster.brokers;
-    await cluster.startAgain(broker);
+    await cluster.register(broker);
     const before = await describe(broker.address);
-    await broker.stop();
+    await broker.end("SIGTERM");
     broker.kind = "kq";
-    await cluster.startAgain(broker);
+    await cluster.register(broker);
     compareDescriptions(ZOOKEEPER_MODE, before, await describe(broker.address));
     expectChangesLogged(KAFKA_3, broker.logFile);
     // A restart of kq is no takeover, but a second swap after a rollback is.
-    for (const kind of ["kq", "Apache", "kq"] as const) {
-      await broker.stop();
+    for (const kind of ["kq", "kafka", "kq"] as const) {
+      await broker.end("SIGTERM");
       broker.kind = kind;
-      await cluster.startAgain(broker);
+      await cluster.register(broker);
     }
     const log = Deno.readTextFileSync(broker.logFile);
     equal(log.match(/Adoption: the first retention check/g)?.length, 2);

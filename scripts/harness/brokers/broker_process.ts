@@ -3,6 +3,7 @@
 import { kqCommand } from "../kq_process.ts";
 import { ManagedProcess } from "../process.ts";
 import { freeMachinePorts, signalMachine } from "./machine.ts";
+import { waitForBroker } from "./single_broker.ts";
 
 /** A listener's address, and the address that it advertises. */
 export interface Listening {
@@ -11,9 +12,18 @@ export interface Listening {
   readonly advertised: string;
 }
 
+/** The flags that pass `key=value` settings to a broker. */
+export function overrideFlags(settings: readonly string[]): string[] {
+  return settings.flatMap((each) => ["--override", each]);
+}
+
 /** A broker that is killed and restarted on the same port and data. */
 export class BrokerProcess {
   readonly address: string;
+  readonly port: number;
+  readonly dataDirectory: string;
+  /** The stderr of every process that ran as this broker. */
+  readonly logFile: string;
   /** The command that starts kq; it may change while the broker is stopped. */
   kq: readonly string[] = kqCommand();
   readonly #directory: string;
@@ -44,7 +54,10 @@ export class BrokerProcess {
       : [...overrides, `brokers.per.machine=${brokerCount}`];
     this.#brokerCount = brokerCount;
     this.#within = place.within;
-    this.address = `${place.host}:${freeMachinePorts(1, brokerCount)}`;
+    this.dataDirectory = `${directory}/data`;
+    this.logFile = `${directory}/broker.err`;
+    this.port = freeMachinePorts(1, brokerCount);
+    this.address = `${place.host}:${this.port}`;
     this.#listeners = [{
       name: protocol,
       address: this.address,
@@ -57,46 +70,66 @@ export class BrokerProcess {
     this.#listeners.push(listener);
   }
 
+  get pid(): number {
+    return this.#process!.pid;
+  }
+
+  get logDirectories(): string[] {
+    return [this.dataDirectory];
+  }
+
+  /** Starts the process, and does not wait until it listens. */
+  spawn(): Promise<void> {
+    const command = this.command([
+      ...this.#listenerSettings(),
+      `log.dirs=${this.logDirectories.join(",")}`,
+      ...this.#overrides,
+    ]);
+    this.#process = new ManagedProcess([...this.#within, ...command], {
+      out: `${this.#directory}/broker.out`,
+      err: this.logFile,
+    });
+    return Promise.resolve();
+  }
+
   /** Starts it, and waits until it listens. */
   async start(): Promise<void> {
-    const listed = (key: "address" | "advertised") =>
-      this.#listeners.map((each) => `${each.name}://${each[key]}`).join(",");
-    const [{ name: protocol }] = this.#listeners;
-    const protocols = this.#listeners.map(({ name }) => `${name}:${protocol}`);
-    const overrides = [
-      `listeners=${listed("address")}`,
-      `advertised.listeners=${listed("advertised")}`,
-      `listener.security.protocol.map=${protocols.join(",")}`,
-      `log.dirs=${this.#directory}/data`,
-      ...this.#overrides,
-    ];
-    const started = this.#process = new ManagedProcess(
-      [
-        ...this.#within,
-        ...this.command(),
-        ...overrides.flatMap((each) => ["--override", each]),
-      ],
-      {
-        out: `${this.#directory}/broker.out`,
-        err: `${this.#directory}/broker.err`,
-      },
-    );
-    const [hostname, port] = this.address.split(":");
+    await this.spawn();
+    const [hostname] = this.address.split(":");
     const acceptsConnections = async () => {
-      const connection = await Deno.connect({ hostname, port: Number(port) })
+      const connection = await Deno.connect({ hostname, port: this.port })
         .catch(() => null);
       connection?.close();
       return connection !== null;
     };
-    await started.waitUntilReady("the broker", acceptsConnections, {
+    await this.#process!.waitUntilReady("the broker", acceptsConnections, {
       timeoutMs: 120_000,
       intervalMs: 10,
     });
   }
 
-  /** The start command, which accepts `--override`. */
-  protected command(): string[] {
-    return [...this.kq, "broker", "start"];
+  /** Waits for a Metadata response. Needs a plaintext listener on loopback. */
+  untilResponds(): Promise<void> {
+    return waitForBroker(this.#process!, this.port);
+  }
+
+  /** The command that starts it with these `key=value` settings. */
+  protected command(settings: readonly string[]): string[] {
+    return [...this.kq, "broker", "start", ...overrideFlags(settings)];
+  }
+
+  #listenerSettings(): string[] {
+    const listed = (key: "address" | "advertised") =>
+      this.#listeners.map((each) => `${each.name}://${each[key]}`).join(",");
+    const [{ name: protocol }] = this.#listeners;
+    const protocols = this.#listeners.map(({ name }) => `${name}:${protocol}`);
+    const listeners = `listeners=${listed("address")}`;
+    if (protocols.length === 1 && protocol === "PLAINTEXT") return [listeners];
+    return [
+      listeners,
+      `advertised.listeners=${listed("advertised")}`,
+      `listener.security.protocol.map=${protocols.join(",")}`,
+    ];
   }
 
   /** Whether it has exited by itself. */
@@ -106,7 +139,7 @@ export class BrokerProcess {
 
   /** Its last log output. */
   get lastWords(): string {
-    const text = Deno.readTextFileSync(`${this.#directory}/broker.err`);
+    const text = Deno.readTextFileSync(this.logFile);
     return text.trimEnd().split("\n").at(-1)!;
   }
 

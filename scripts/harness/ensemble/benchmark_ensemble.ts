@@ -6,7 +6,7 @@
 
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { cpuSeconds, memoryMb } from "../probe.ts";
-import { ManagedProcess } from "../process.ts";
+import { DEFAULT_SETTINGS, ServerProcess } from "./ensemble_process.ts";
 
 export type CoordinatorName = "kq" | "zookeeper";
 
@@ -19,28 +19,28 @@ export interface Programs {
 interface EnsemblePlan {
   readonly name: CoordinatorName;
   readonly serverCount: number;
-  /** Each server takes three ports from here on. */
-  readonly firstPort: number;
   readonly directory: string;
 }
 
-const ZOOKEEPER_HEAP = "-Xmx1000m";
+const JVM_FLAGS = [
+  "-Xmx1000m",
+  "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+];
 const START_LIMIT_MS = 60_000;
 const PROBE_PAUSE_MS = 2;
 const PROBE_LIMIT_MS = 1000;
-const PORTS_EACH = 3;
 
-/** Running servers. */
-export class Ensemble {
+/** Running servers, with their startup time and resource usage. */
+export class BenchmarkEnsemble {
   readonly plan: EnsemblePlan;
   /** The time from the start command to the first response of any server. */
   readonly startMs: number;
-  readonly #processes: readonly ManagedProcess[];
+  readonly #processes: readonly ServerProcess[];
 
   private constructor(
     plan: EnsemblePlan,
     startMs: number,
-    processes: readonly ManagedProcess[],
+    processes: readonly ServerProcess[],
   ) {
     this.plan = plan;
     this.startMs = startMs;
@@ -51,16 +51,16 @@ export class Ensemble {
   static async start(
     programs: Programs,
     plan: EnsemblePlan,
-  ): Promise<Ensemble> {
-    const files = await writeConfigs(plan);
+  ): Promise<BenchmarkEnsemble> {
+    const processes = configureServers(programs, plan);
     const startedAtMs = performance.now();
-    const processes = files.map((file) => spawn(programs, plan.name, file));
+    for (const process of processes) process.spawn();
     try {
-      const ports = clientPorts(plan);
+      const ports = processes.map(({ clientPort }) => clientPort);
       const each = ports.map((port) => untilServed(port, startedAtMs));
       const startMs = await Promise.any(each);
       await Promise.all(each);
-      return new Ensemble(plan, startMs, processes);
+      return new BenchmarkEnsemble(plan, startMs, processes);
     } catch (error) {
       await killAll(processes);
       throw error;
@@ -73,7 +73,8 @@ export class Ensemble {
 
   /** The client connect string: `host:port,host:port`. */
   get connect(): string {
-    return clientPorts(this.plan).map((port) => `127.0.0.1:${port}`).join(",");
+    return this.#processes.map(({ clientPort }) => `127.0.0.1:${clientPort}`)
+      .join(",");
   }
 
   /** CPU time of all servers so far. */
@@ -102,62 +103,34 @@ export class Ensemble {
 }
 
 async function killAll(
-  processes: readonly ManagedProcess[],
+  processes: readonly ServerProcess[],
 ): Promise<void> {
   await Promise.all(processes.map((process) => process.end("SIGKILL")));
 }
 
-function clientPorts({ serverCount, firstPort }: EnsemblePlan): number[] {
-  return Array.from(
-    { length: serverCount },
-    (_, index) => firstPort + index * PORTS_EACH,
-  );
-}
-
-/** One `zoo.cfg` for each server, and its `myid`. */
-async function writeConfigs(plan: EnsemblePlan): Promise<string[]> {
-  const ports = clientPorts(plan);
-  const servers = ports.map((port, index) =>
-    `server.${index + 1}=127.0.0.1:${port + 1}:${port + 2}`
-  );
-  const files: string[] = [];
-  for (const [index, port] of ports.entries()) {
-    const data = `${plan.directory}/${index + 1}`;
-    await Deno.mkdir(data, { recursive: true });
-    await Deno.writeTextFile(`${data}/myid`, `${index + 1}\n`);
-    const file = `${plan.directory}/zoo-${index + 1}.cfg`;
-    const lines = [
-      "tickTime=2000",
-      "initLimit=10",
-      "syncLimit=5",
-      `dataDir=${data}`,
-      `clientPort=${port}`,
-      "clientPortAddress=127.0.0.1",
-      "maxClientCnxns=0",
-      "admin.enableServer=false",
-      ...(servers.length > 1 ? servers : []),
-    ];
-    await Deno.writeTextFile(file, `${lines.join("\n")}\n`);
-    files.push(file);
-  }
-  return files;
-}
-
-function spawn(
+function configureServers(
   { kq, classPath }: Programs,
-  name: CoordinatorName,
-  file: string,
-): ManagedProcess {
-  const command = name === "kq" ? [kq, "coordinator", "start", file] : [
-    "java",
-    ZOOKEEPER_HEAP,
-    "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-    "-cp",
-    classPath,
-    "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-    file,
-  ];
-  return new ManagedProcess(command, null);
+  { name, serverCount, directory }: EnsemblePlan,
+): ServerProcess[] {
+  const servers = Array.from(
+    { length: serverCount },
+    (_, index) =>
+      new ServerProcess(
+        index + 1,
+        name,
+        `${directory}/${index + 1}`,
+        classPath,
+      ),
+  );
+  const lines = serverCount > 1
+    ? servers.map(({ serverLine }) => serverLine)
+    : [];
+  for (const server of servers) {
+    server.kq = [kq];
+    server.jvmFlags = JVM_FLAGS;
+    server.configure({ ...DEFAULT_SETTINGS, maxClientCnxns: 0 }, lines);
+  }
+  return servers;
 }
 
 // ConnectRequest: a new session with a timeout of 4 s, an empty password.

@@ -14,8 +14,7 @@ export type ServerKind = "kq" | "zookeeper";
 /** A server's role in its ensemble, as it reports it. */
 type Mode = "leader" | "follower" | "observer" | "standalone";
 
-const JAVA = [
-  "java",
+const JVM_FLAGS: readonly string[] = [
   "-Xmx256m",
   "-XX:+UseSerialGC",
   "-XX:TieredStopAtLevel=1",
@@ -43,6 +42,8 @@ export class ServerProcess {
   kq: readonly string[] = kqCommand();
   /** kq finds them where ZooKeeper's scripts would. */
   javaOptions: readonly string[] = [];
+  /** Only for Apache ZooKeeper. The default suits short runs. */
+  jvmFlags: readonly string[] = JVM_FLAGS;
   readonly clientPort = freePorts();
   readonly quorumPort = freePorts();
   readonly electionPort = freePorts();
@@ -64,6 +65,11 @@ export class ServerProcess {
 
   get name(): string {
     return `${this.kind} ${this.id}`;
+  }
+
+  /** Its line in the `zoo.cfg` of an ensemble. */
+  get serverLine(): string {
+    return `server.${this.id}=127.0.0.1:${this.quorumPort}:${this.electionPort}`;
   }
 
   get isRunning(): boolean {
@@ -108,7 +114,12 @@ export class ServerProcess {
   spawn(): void {
     const command = this.kind === "kq"
       ? [...this.kq, "coordinator", "start", this.configFile]
-      : zookeeperCommand(this.#classPath, this.configFile, this.javaOptions);
+      : zookeeperCommand(
+        this.#classPath,
+        this.configFile,
+        this.javaOptions,
+        this.jvmFlags,
+      );
     this.#child = new ManagedProcess(command, {
       out: this.logFile,
       err: this.logFile,
@@ -254,9 +265,8 @@ export class EnsembleProcesses {
         classPath,
       )
     );
-    const lines = servers.map(({ id, quorumPort, electionPort }) =>
-      `server.${id}=127.0.0.1:${quorumPort}:${electionPort}` +
-      (id > kinds.length ? ":observer" : "")
+    const lines = servers.map(({ id, serverLine }) =>
+      serverLine + (id > kinds.length ? ":observer" : "")
     );
     for (const server of servers) server.configure(settings, lines);
     return new EnsembleProcesses(servers);
@@ -316,9 +326,11 @@ export function zookeeperCommand(
   classPath: string,
   configFile: string,
   javaOptions: readonly string[] = [],
+  jvmFlags: readonly string[] = JVM_FLAGS,
 ): string[] {
   return [
-    ...JAVA,
+    "java",
+    ...jvmFlags,
     ...javaOptions,
     "-cp",
     classPath,

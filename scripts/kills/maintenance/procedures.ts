@@ -7,9 +7,11 @@ import { pause } from "../../../core/testing/wait_until.ts";
 import { kqCommand } from "../../harness/kq_process.ts";
 import { ManagedProcess } from "../../harness/process.ts";
 import { FIRST_IDS } from "./ensemble_machines.ts";
-import type { Layout, Site } from "./site.ts";
+import type { Layout, MaintenanceSite } from "./site.ts";
 
-type Procedures = Readonly<Record<string, (site: Site) => Promise<void>>>;
+type Procedures = Readonly<
+  Record<string, (site: MaintenanceSite) => Promise<void>>
+>;
 
 const RUNBOOK = fileURLToPath(
   new URL("../../../examples/runbooks/rolling-restart.sh", import.meta.url),
@@ -57,14 +59,14 @@ export const PROCEDURES: Readonly<Record<Layout, Procedures>> = {
   },
 };
 
-async function restart(site: Site, id: number): Promise<void> {
+async function restart(site: MaintenanceSite, id: number): Promise<void> {
   await site.stop(id);
   await site.untilServed("one down");
   await site.start([id]);
 }
 
 /** Runs the runbook. Its command creates a file, which this function removes when the machine has restarted. */
-async function rollingRestart(site: Site): Promise<void> {
+async function rollingRestart(site: MaintenanceSite): Promise<void> {
   const { directory, ensemble } = site;
   const words = kqCommand().map((word) => `'${word}'`).join(" ");
   Deno.writeTextFileSync(`${directory}/kq`, `#!/bin/sh\nexec ${words} "$@"\n`, {

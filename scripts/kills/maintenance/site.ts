@@ -1,11 +1,10 @@
 // The cluster of the maintenance drill: three nodes, and a fourth that is yet to be started.
 
-import { equal } from "node:assert/strict";
-import { runCommand } from "../../../core/testing/fixtures/command_world.ts";
 import {
   KraftCluster,
   type KraftNode,
 } from "../../harness/brokers/kraft_cluster.ts";
+import { mustRun } from "../../harness/commands.ts";
 import { writeProperties } from "../../harness/properties.ts";
 import type { Application } from "./applications.ts";
 import { EnsembleMachines, FIRST_IDS } from "./ensemble_machines.ts";
@@ -21,7 +20,7 @@ const SETTINGS = {
   "group.initial.rebalance.delay.ms": "0",
 };
 
-export class Site implements AsyncDisposable {
+export class MaintenanceSite implements AsyncDisposable {
   readonly layout: Layout;
   readonly directory: string;
   readonly ensemble: EnsembleMachines | null;
@@ -50,15 +49,10 @@ export class Site implements AsyncDisposable {
   }
 
   /** Runs a command that must succeed, and returns its output. */
-  async kq(line: string): Promise<string> {
-    const { exitCode, stdout, stderr } = await runCommand([
-      ...line.split(" "),
-      "--timeout=5m",
-    ], {
+  kq(line: string): Promise<string> {
+    return mustRun([...line.split(" "), "--timeout=5m"], {
       env: { KQ_BOOTSTRAP_SERVER: this.bootstrap },
     });
-    equal(exitCode, 0, `kq ${line}: ${stderr}`);
-    return stdout;
   }
 
   /** Apache Kafka does not start on an empty disk. */

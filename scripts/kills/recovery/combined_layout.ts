@@ -14,7 +14,7 @@ import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_co
 import { kraftSettings } from "../../../core/platform/config/broker/kraft_settings.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { type Layout, RECORDS, type Site, THREE } from "./site.ts";
+import { type Layout, RECORDS, type RecoverySite, THREE } from "./site.ts";
 
 const CLUSTER_ID = "q1Sh-9_ISia_zwGINzRvyQ";
 
@@ -27,13 +27,13 @@ interface VoterRow {
 export class CombinedLayout implements Layout {
   readonly needsRecoverCommand = false;
   readonly metadataDirectory: string;
-  readonly #site: Site;
+  readonly #site: RecoverySite;
   /** The controller listener ports, by node id minus 1. */
   readonly #ports = [1, 2, 3, 4, 5].map(() => freePorts());
   #user = "node-a";
   #internalFactor = 3;
 
-  constructor(site: Site) {
+  constructor(site: RecoverySite) {
     this.#site = site;
     this.metadataDirectory = `${site.data(1)}/coordinator`;
   }

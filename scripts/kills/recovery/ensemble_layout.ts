@@ -3,15 +3,15 @@
 import { fail } from "node:assert/strict";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { ZnodeSession } from "../../harness/ensemble/znode_session.ts";
-import { type Layout, type Site, THREE } from "./site.ts";
+import { type Layout, type RecoverySite, THREE } from "./site.ts";
 
 export class EnsembleLayout implements Layout {
   readonly needsRecoverCommand = true;
   readonly metadataDirectory: string;
-  readonly #site: Site;
+  readonly #site: RecoverySite;
   readonly #port = freePorts();
 
-  constructor(site: Site) {
+  constructor(site: RecoverySite) {
     this.#site = site;
     this.metadataDirectory = `${site.root}/zk`;
   }

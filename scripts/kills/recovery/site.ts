@@ -32,7 +32,7 @@ export interface Layout {
   runOwnProcedures(): Promise<void>;
 }
 
-export class Site {
+export class RecoverySite {
   readonly root = Deno.makeTempDirSync({ prefix: "kq-recovery-" });
   /** The brokers' listener ports, by node id minus 1. */
   readonly ports = [1, 2, 3, 4, 5].map(() => freePorts());

@@ -3,10 +3,8 @@
 
 import type { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
-import type {
-  ClusterBroker,
-  ReplicaCluster,
-} from "../../harness/brokers/replica_cluster.ts";
+import type { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
+import type { ClusterBroker } from "../../harness/brokers/cluster_broker.ts";
 import type {
   OwnNetwork,
   Place,
@@ -21,7 +19,7 @@ interface Fault {
 }
 
 interface Draw {
-  readonly cluster: ReplicaCluster;
+  readonly cluster: BrokerCluster;
   readonly random: SimRandom;
   /** The maximum duration of any fault, not counting a broker's startup. */
   readonly longestMs: number;

@@ -4,8 +4,8 @@
 
 import { parseProperties } from "../../../core/platform/config/properties.ts";
 import { provideValues } from "../../../core/platform/config/providers.ts";
-import { runCommand } from "../../../core/testing/fixtures/command_world.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
+import { mustRun } from "../commands.ts";
 import type { ServerProcess } from "../ensemble/ensemble_process.ts";
 
 const DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule required";
@@ -13,13 +13,8 @@ const QUORUM_LOGINS = `QuorumServer { ${DIGEST} user_zk="p=a,ß s"; };
 QuorumLearner { ${DIGEST} username="zk" password="p=a,ß s"; };
 `;
 
-async function kq(...argv: string[]): Promise<void> {
-  const { exitCode, stderr } = await runCommand(argv);
-  if (exitCode !== 0) throw new Error(stderr);
-}
-
 /** Sets up TLS and authentication on every link between the processes of a run. */
-export class SecureSite {
+export class LinkSecurity {
   readonly #files: string;
 
   private constructor(certs: string) {
@@ -30,13 +25,13 @@ export class SecureSite {
   static async make(
     work: string,
     hosts: readonly string[] = [],
-  ): Promise<SecureSite> {
+  ): Promise<LinkSecurity> {
     const names = ["localhost", "127.0.0.1", ...hosts].flatMap((
       host,
     ) => ["--host", host]);
-    await kq("certs", "create", `${work}/certs`, "--cluster", ...names);
+    await mustRun(["certs", "create", `${work}/certs`, "--cluster", ...names]);
     await Deno.writeTextFile(`${work}/certs/cluster/jaas.conf`, QUORUM_LOGINS);
-    return new SecureSite(`${work}/certs`);
+    return new LinkSecurity(`${work}/certs`);
   }
 
   get brokerFile(): string {
@@ -49,7 +44,7 @@ export class SecureSite {
   }
 
   /** The broker settings for its connection to the coordinator. */
-  get wayToCoordinator(): Record<string, string> {
+  get coordinatorSettings(): Record<string, string> {
     return Object.fromEntries(
       Object.entries(this.#read("server.properties")).filter(([key]) =>
         key.startsWith("zookeeper.")
@@ -82,16 +77,11 @@ export class SecureSite {
   /** Call before the first broker runs. */
   async createUsers(connect: string): Promise<void> {
     for (const user of ["broker", "admin"]) {
-      await kq(
-        ...[
-          "user",
-          "create",
-          user,
-          "--password-file",
-          `${this.#files}/${user}.password`,
-        ],
+      await mustRun([
+        ...["user", "create", user],
+        ...["--password-file", `${this.#files}/${user}.password`],
         ...["-z", connect, "--zk-tls-config-file", this.brokerFile],
-      );
+      ]);
     }
   }
 
