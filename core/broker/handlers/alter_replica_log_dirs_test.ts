@@ -159,3 +159,37 @@ Deno.test("A group's partition keeps its offsets when it moves", async () => {
     strictEqual(await broker.stop(), true);
   });
 });
+
+Deno.test("DescribeLogDirs shows a move as in progress until its last step is durable", async () => {
+  const sim = simHost(424);
+  await sim.run(async () => {
+    const broker = await TestBroker.start(sim.host, TWO_DIRECTORIES);
+    await broker.createTopic("t");
+    const client = await broker.connect();
+    await produceOne(client, "t", batchOf(["a"]));
+    const [from, to] = broker.broker.logDirs.directories;
+    const seen: string[][] = [];
+    const afterLook = <T>(step: () => Promise<T>) => async (): Promise<T> => {
+      seen.push(await places(client));
+      return await step();
+    };
+    // The steps after the swap: with the old log, without it, and after the rename.
+    to.manifest.saveOrRemove = afterLook(
+      to.manifest.saveOrRemove.bind(to.manifest),
+    );
+    from.syncNames = afterLook(from.syncNames.bind(from));
+    to.syncNames = afterLook(to.syncNames.bind(to));
+    strictEqual(await move(client, "t", 0, to.path), NONE);
+    await until(sim.host, () => seen.length >= 3);
+    deepStrictEqual(
+      seen,
+      Array(3).fill(["/data/one 0 0", "/data/two 0 0 future"]),
+    );
+    await until(
+      sim.host,
+      async () => (await places(client)).join() === "/data/two 0 0",
+    );
+    strictEqual(await move(client, "t", 0, to.path), NONE);
+    await broker.stop();
+  });
+});

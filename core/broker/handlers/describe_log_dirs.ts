@@ -5,7 +5,7 @@
 
 import { type Host, HostError } from "../../platform/host/host.ts";
 import type { LogDirectory } from "../../log/directories/log_directory.ts";
-import type { LogMoves } from "../../log/directories/log_moves.ts";
+import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -80,7 +80,7 @@ function describe(
   return {
     errorCode: ErrorCode.NONE,
     isCordoned: logDirs.isCordoned(path),
-    topics: topicsIn(directory, isWanted, logDirs.moves),
+    topics: topicsIn(directory, isWanted, logDirs),
     ...spaceOf(host, path, config["brokers.per.machine"]),
   };
 }
@@ -88,7 +88,7 @@ function describe(
 function topicsIn(
   directory: LogDirectory,
   isWanted: Filter,
-  moves: LogMoves,
+  logDirs: LogDirs,
 ): TopicResponse[] {
   const topics = new Map<
     string,
@@ -105,11 +105,22 @@ function topicsIn(
       isFutureKey,
     });
   };
-  for (const log of directory.logs.values()) {
+  const showCurrent = (log: PartitionLog): void =>
     show(log, Math.max(0, log.highWatermark - log.logEndOffset), false);
+  // Clients take a move without a future log as complete, so it has one until its last step.
+  const moving = new Set<string>();
+  for (const move of logDirs.moves.unfinished()) {
+    const { origin, target, source, future, isCopying } = move;
+    moving.add(source.name);
+    if (origin === directory) showCurrent(isCopying ? source : future);
+    if (target === directory) {
+      show(future, isCopying ? move.offsetLag : 0, true);
+    }
   }
-  for (const { target, future, offsetLag } of moves.inFlight()) {
-    if (target === directory) show(future, offsetLag, true);
+  for (const log of directory.logs.values()) {
+    // If the last step of a move fails, the replaced log stays until the next start.
+    const isReplaced = (logDirs.log(log.topic, log.partition) ?? log) !== log;
+    if (!moving.has(log.name) && !isReplaced) showCurrent(log);
   }
   return [...topics].map(([name, partitions]) => ({
     name,

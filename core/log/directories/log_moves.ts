@@ -55,7 +55,12 @@ export class LogMoves {
     this.#throttle = new Throttle(options.host.clock, options.bytesPerSecond);
   }
 
-  /** The unfinished moves. */
+  /** All moves, including those whose new log is in use, but not yet durable under its name. */
+  unfinished(): LogMove[] {
+    return [...this.#moves.values()];
+  }
+
+  /** The moves that are still copying. */
   *inFlight(): IterableIterator<LogMove> {
     for (const move of this.#moves.values()) {
       if (move.isCopying) yield move;
