@@ -25,6 +25,8 @@ export interface CommandFault<C = Terminal> {
   readonly stdoutError?: "closed" | "noSpace";
   /** It strikes the command's own process, which a call of the console does not have. */
   readonly needsProcess?: true;
+  /** Turns the healthy result into another one that is right under this fault. */
+  readonly changeResult?: (healthy: string) => string;
 }
 
 const UNAVAILABLE =
@@ -94,6 +96,12 @@ export const FAULTS: readonly CommandFault<CommandCluster>[] = [
     // A client sees only that a broker does not respond, or no longer acts as leader.
     cause:
       /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond|finish)|not the leader|has no members|fault rebalance: Group \S+ does not exist/i,
+    // The ensemble now limits the failures that the cluster survives.
+    changeResult: (healthy) =>
+      healthy.replaceAll(
+        /(?<= 0 [a-z ]+ \(limit: )[^)]+/g,
+        "the metadata quorum",
+      ),
     begin: (cluster) => {
       cluster.brokers.zk.crash("kill");
       cluster.brokers.zk.restart();

@@ -373,14 +373,7 @@ export function violation(
       : "exited with 0, but its output was lost";
   }
   if (result === healthy.result || result === outcome.resultAfter) return null;
-  // While the quorum is down, it is what limits the failures that the cluster survives.
-  if (
-    result ===
-      healthy.result.replaceAll(
-        /(?<= 0 [a-z ]+ \(limit: )[^)]+/g,
-        "the metadata quorum",
-      )
-  ) return null;
+  if (result === fault.changeResult?.(healthy.result)) return null;
   // Only a claim about the whole cluster fails for what ACLs hide.
   if (
     !WHOLE_CLUSTER.test(each.line) && /^note: .*the brokers hide/m.test(stderr)
