@@ -1,6 +1,6 @@
 // Formats numbers and names for display. An unknown value is a dash.
 
-import { UNSEEN } from "../core/platform/base/command_call.ts";
+import { UNSEEN } from "../core/platform/base/escapes.ts";
 
 export type Figure = number | null | undefined;
 

@@ -2,7 +2,6 @@
 // column, so the default format resembles a log.
 
 import type { EventRecord } from "../../core/broker/features/console/rows.ts";
-import { escapeUnseen } from "../../core/platform/base/events.ts";
 import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import { wrapCell } from "../../core/tools/cli/formats/fit_table.ts";
 import {
@@ -11,6 +10,7 @@ import {
   printRows,
 } from "../../core/tools/cli/formats/rows.ts";
 import type { Output } from "../../core/tools/cli/output.ts";
+import { escapeMatches, UNSEEN } from "../../core/platform/base/escapes.ts";
 
 export type PrintEvents = (events: readonly EventRecord[]) => Promise<void>;
 
@@ -52,10 +52,12 @@ function eventText({ isTerminal, width }: Output, event: EventRecord): string {
   const repeats = partitions.length > 0 && kind !== "produce-slow"
     ? `${count} changes`
     : `${count} times until ${second(lastTime)}`;
-  const head = escapeUnseen(
+  const head = escapeMatches(
     `${second(time)}  ${kind}  ${subject}${client ? `, client ${client}` : ""}`,
+    UNSEEN,
   );
-  const cause = escapeUnseen(event.cause) + (count > 1 ? ` [${repeats}]` : "");
+  const cause = escapeMatches(event.cause, UNSEEN) +
+    (count > 1 ? ` [${repeats}]` : "");
   return isTerminal
     ? [head, ...wrapCell(cause, width - INDENT.length)].join(`\n${INDENT}`)
     : `${head}: ${cause}`;

@@ -53,12 +53,12 @@ import {
 } from "../../core/tools/access/visibility.ts";
 import { groupLags } from "../../core/tools/groups/group_lags.ts";
 import { wrapCell } from "../../core/tools/cli/formats/fit_table.ts";
-import { escapeUnseen } from "../../core/platform/base/events.ts";
 import {
   causeWithClient,
   lastRebalances,
 } from "../../core/tools/events/rebalances.ts";
 import type { EventRecord } from "../../core/broker/features/console/rows.ts";
+import { escapeMatches, UNSEEN } from "../../core/platform/base/escapes.ts";
 
 /** How long the rates are sampled, if there is something to measure. */
 const SAMPLE_MS = 1000;
@@ -371,8 +371,9 @@ async function print(
     }
     for (const { group, lastRebalance: last } of groups) {
       if (last === null || asked.length > 0) continue;
-      const text = escapeUnseen(
+      const text = escapeMatches(
         `Last rebalance of ${group} at ${last.time}, ${causeWithClient(last)}`,
+        UNSEEN,
       );
       await out.line(`\n${wrapCell(text, out.width).join("\n")}`);
     }

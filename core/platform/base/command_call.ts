@@ -1,5 +1,7 @@
 // A call of a kq command as data, and as a line for a shell. Undo files and the console use it.
 
+import { UNSEEN } from "./escapes.ts";
+
 /** A switch is a boolean; `false`, `""` and `undefined` are not given. */
 export type CallFlags = Readonly<Record<string, string | boolean | undefined>>;
 
@@ -33,9 +35,6 @@ export function commandLine(call: Call): string {
     : [];
   return [...pipe, "kq", call.command, ...wordsOf(call).map(quoted)].join(" ");
 }
-
-/** Characters that move the cursor or change the text direction. */
-export const UNSEEN = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 function quoted(word: string): string {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word;

@@ -1,7 +1,6 @@
 // Reports events. Any part of a server does that through its logger; a broker also keeps
 // them for `kq cluster events`.
 
-import { UNSEEN } from "./command_call.ts";
 import {
   type ClusterEvent,
   EVENT_KINDS,
@@ -11,6 +10,7 @@ import {
 } from "./event_kinds.ts";
 import type { LineFacts, Logger } from "./logger.ts";
 import { hostOf } from "./peer_host.ts";
+import { escapeMatches, UNSEEN } from "./escapes.ts";
 
 /** Longer than any topic name. */
 export const NAME_LENGTH_MAX = 255;
@@ -29,10 +29,13 @@ export function logEvent(logger: Logger, whole: ClusterEvent): void {
     describeSubject(event, LOGGED_TOPICS_MAX),
     client && `client ${describeClient(client)}`,
   ].filter(Boolean).join(", ");
-  logger(escapeUnseen(`Event ${kind}${about && ` (${about})`}: ${cause}`), {
-    ...eventFacts(event),
-    logger: EVENT_KINDS[kind].logger,
-  });
+  logger(
+    escapeMatches(`Event ${kind}${about && ` (${about})`}: ${cause}`, UNSEEN),
+    {
+      ...eventFacts(event),
+      logger: EVENT_KINDS[kind].logger,
+    },
+  );
 }
 
 export function logEvents(
@@ -70,14 +73,6 @@ export function limitText(text: string, lengthMax: number): string {
 /** A client's text, for use in a cause. */
 export function quoteText(text: string): string {
   return JSON.stringify(limitText(text, CLIENT_TEXT_LENGTH_MAX));
-}
-
-/** Shows control characters, and those that reorder text, by their codes. */
-export function escapeUnseen(text: string): string {
-  return text.replaceAll(
-    UNSEEN,
-    (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 }
 
 /** Limits every text that a client can influence. */

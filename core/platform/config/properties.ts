@@ -24,6 +24,7 @@ import {
   type ConfigPosition,
   formatPosition,
 } from "./config_error.ts";
+import { escapeMatches } from "../base/escapes.ts";
 
 /** Texts by key, and where each was written. */
 export interface Properties {
@@ -186,9 +187,9 @@ function unescape(text: string, position: ConfigPosition): string {
 /** Settings as the lines of a `.properties` file, in ASCII. */
 export function propertyLines(texts: ReadonlyMap<string, string>): string[] {
   const escaped = (text: string, special: RegExp) =>
-    text.replace(special, "\\$&").replace(
+    escapeMatches(
+      text.replace(special, "\\$&"),
       /[^ -~]/g,
-      (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`,
     );
   return [...texts].map(([key, text]) =>
     `${escaped(key, /[\\ :=#!]/g)}=${escaped(text, /\\|^ /g)}`

@@ -17,6 +17,7 @@ import { decodeUtf8Lossy } from "../base/bytes.ts";
 import { ConfigError } from "./config_error.ts";
 import { parseProperties, type Properties } from "./properties.ts";
 import { withSlashes } from "../host/paths.ts";
+import { escapeMatches } from "../base/escapes.ts";
 
 /** The sources that providers read. */
 export interface Provisions {
@@ -151,9 +152,9 @@ function providerOf(
 /** A provider's file is in UTF-8, unlike Java's other properties files. */
 function asEscapes(bytes: Uint8Array): Uint8Array {
   return new TextEncoder().encode(
-    decodeUtf8Lossy(bytes).replace(
+    escapeMatches(
+      decodeUtf8Lossy(bytes),
       /[\u0080-\uffff]/g,
-      (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`,
     ),
   );
 }

@@ -17,6 +17,7 @@ import type { ClusterEvent } from "../base/event_kinds.ts";
 import { boundedEvent } from "../base/events.ts";
 import { eventOfAudit } from "./audit_events.ts";
 import { RepeatedEvents, SourceLimit } from "./repeated_events.ts";
+import { escapeMatches } from "../base/escapes.ts";
 
 /** For one principal and host. A single request can be denied for many thousands of names. */
 const DENIAL_EVENTS_PER_SECOND_MAX = 100;
@@ -145,10 +146,9 @@ export class ServerLog {
 
 /** Joins the lines of a stack trace, and shows control characters by their codes. */
 export function oneLine(text: string): string {
-  return text.replace(/\r?\n\s*/g, " | ").replace(
+  return escapeMatches(
+    text.replace(/\r?\n\s*/g, " | "),
     // deno-lint-ignore no-control-regex
     /[\x00-\x1f\x7f-\x9f\u2028\u2029]/g,
-    (character) =>
-      `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }

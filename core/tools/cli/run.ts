@@ -17,7 +17,8 @@ import { allFlags, connectionFlags, type FlagRow } from "./args/flags.ts";
 import { DRY_RUN } from "./dry_run.ts";
 import { startHint } from "./start_hint.ts";
 import { eraseStatusLine } from "./status_line.ts";
-import { controlsOf, escapeMatches } from "./formats/terminal_escapes.ts";
+import { controlsOf } from "./formats/terminal_escapes.ts";
+import { escapeMatches } from "../../platform/base/escapes.ts";
 
 export interface World {
   readonly host: Host;

@@ -4,11 +4,8 @@ import { commands } from "../../../commands/mod.ts";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { parseArgs } from "../cli/args/parse_args.ts";
 import { ALLOWED_CALLS } from "../../broker/features/console/allowed_calls.ts";
-import {
-  commandLine,
-  UNSEEN,
-  wordsOf,
-} from "../../platform/base/command_call.ts";
+import { commandLine, wordsOf } from "../../platform/base/command_call.ts";
+import { UNSEEN } from "../../platform/base/escapes.ts";
 
 const TEXT = fc.array(fc.constantFrom(..."-b=aä '\"\\$*~;\n\x1b\u202e"), {
   minLength: 1,

@@ -1,6 +1,7 @@
 // Keeps the control characters in names and records from acting on a terminal.
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { escapeMatches } from "../../../platform/base/escapes.ts";
 
 /** All but tabs and line feeds, and the characters that reorder the text after them. */
 export const CONTROLS: RegExp =
@@ -16,15 +17,6 @@ export function controlsOf(
   if (/^kafka-(?!console-|run-class)/.test(commandName)) return CONTROLS;
   if (/(csv|json|yaml|name)$/i.test(String(format))) return CONTROLS;
   return /^(table|wide|TABULAR)$/.test(String(format)) ? TABLE_CONTROLS : null;
-}
-
-/** Writes each match as in JSON, so that JSON keeps its meaning. */
-export function escapeMatches(text: string, characters: RegExp): string {
-  return text.replaceAll(
-    characters,
-    (character) =>
-      `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 }
 
 /** As `escapeMatches`, for UTF-8. */
