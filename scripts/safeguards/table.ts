@@ -268,7 +268,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     },
   },
   "unreachable-leader": {
-    file: "replication/controller/controller.ts",
+    file: "replication/controller/election/election_facts.ts",
     expression: "replicas.some((id) => isLinkCut(id, leader))",
     without: "false",
     caughtBy: {

@@ -8,11 +8,8 @@
 // changes nothing.
 
 import { Serial } from "../../platform/base/serial.ts";
-import { giveWay, type Host } from "../../platform/host/host.ts";
-import type {
-  ZnodeClient,
-  ZnodeOperation,
-} from "../../platform/coordination/znode_client.ts";
+import type { Host } from "../../platform/host/host.ts";
+import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { isZkError, ZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { FencedBrokers } from "./election/fenced_brokers.ts";
@@ -32,17 +29,12 @@ import {
   type BalanceSettings,
   LeaderBalance,
 } from "./election/leader_balance.ts";
-import type { ChannelManager } from "./channel/channel_manager.ts";
 import { changeIsrs, type IsrOutcome } from "./isr/isr_changes.ts";
 import { takeLostDirectories } from "../metadata/log_dir_events.ts";
 import { ReassignmentThrottles } from "./reassignment/reassignment_throttles.ts";
 import { Reassignments } from "./reassignment/reassignments.ts";
 import { ownEpoch, takeOver } from "./controller_failover.ts";
-import {
-  type ControllerEpoch,
-  missingOf,
-  writeFenced,
-} from "./fenced_writes.ts";
+import type { ControllerEpoch } from "./fenced_writes.ts";
 import { AdminZnodes } from "./reassignment/admin_znodes.ts";
 import { deleteTopics } from "./topics/topic_deletions.ts";
 import { assignTopicIds } from "./topics/topic_ids.ts";
@@ -54,16 +46,16 @@ import {
   DELETE_TOPICS,
   encodeController,
   encodeEpoch,
-  encodeState,
   parseEpoch,
-  partitionPath,
-  partitionsPath,
-  statePath,
 } from "../metadata/znode_layout.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { Logger } from "../../platform/base/logger.ts";
-import { effectiveMinIsr, isElectable } from "../metadata/eligible_replicas.ts";
-import { isLeaderUnreachable } from "./election/unreachable_leader.ts";
+import { effectiveMinIsr } from "../metadata/eligible_replicas.ts";
+import {
+  ElectionFacts,
+  type ElectionFactsOptions,
+} from "./election/election_facts.ts";
+import { writeStates } from "./election/state_writes.ts";
 import { assertNextState } from "./election/state_invariants.ts";
 import {
   type RecoveryOptions,
@@ -80,30 +72,19 @@ const CONFIG_CHANGE_KEPT_MS = 15 * 60_000;
 /** The delay between brokers that try to take over from a controller. */
 const TAKE_OVER_STEP_MS = 20;
 
-/** New partitions in one transaction. More would hold the coordinator's event loop for over a few milliseconds. */
-const NEW_PARTITIONS_PER_WRITE = 50;
-
 /** The errors of a write that was decided from a stale image. */
 const BEHIND: readonly string[] = ["NODE_EXISTS", "BAD_VERSION", "NO_NODE"];
 
-interface ControllerOptions {
+interface ControllerOptions extends ElectionFactsOptions {
   readonly host: Host;
   readonly znodes: ZnodeClient;
-  readonly brokerId: number;
   /** The newest image. */
   readonly image: () => ClusterImage;
-  readonly uncleanElectionDefault: () => boolean;
-  /** Whether this broker has lost its replica of a partition with a log directory. */
-  readonly isReplicaLost: (topic: string, index: number) => boolean;
-  /** See `ClusterOptions`. */
-  readonly isLinkCut: (followerId: number, leaderId: number) => boolean;
   readonly linkState: () => LinkState | null;
   readonly isDiskFull: (brokerId: number) => boolean;
   readonly balance: () => BalanceSettings;
   /** Called with topics whose deletion waits for a broker: they are no longer in use. */
   readonly onEnded: (topicIds: readonly string[]) => void;
-  /** The channels to the other brokers; `null` if each watches the znodes itself. */
-  readonly links: ChannelManager | null;
   /** See `ClusterOptions`. */
   readonly onElected?: (tookMs: number) => void;
   /** See `ClusterOptions`. */
@@ -124,6 +105,7 @@ export class Controller {
   readonly #znodes: ZnodeClient;
   readonly #serial = new Serial();
   readonly #watchNotes = () => this.#scheduleReconcile();
+  readonly #facts: ElectionFacts;
   readonly #fenced: FencedBrokers;
   readonly #undecided = new DirtyTopics();
   readonly #balance: LeaderBalance;
@@ -145,6 +127,7 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     this.#znodes = options.znodes;
+    this.#facts = new ElectionFacts(options);
     this.#fenced = new FencedBrokers(options.host.clock, options.image);
     this.#balance = new LeaderBalance(options.host.clock, options.balance);
     this.demotions = new LinkDemotions(options.linkState, options.logger);
@@ -273,7 +256,7 @@ export class Controller {
           const image = this.#options.image();
           // A lost replica would be removed again at once, each time in a new leader epoch.
           const isLost = image.topics.has(topic) &&
-            this.#lostBy(image, topic, index).includes(brokerId);
+            this.#facts.lostBy(image, topic, index).includes(brokerId);
           return brokerEpoch === brokers.get(brokerId)?.epoch &&
             this.#fenced.mayJoin(brokerId) && !isLost &&
             !this.demotions.isExcluded(image, topic, index, brokerId);
@@ -446,15 +429,16 @@ export class Controller {
       const { host: { clock }, onElected } = this.#options;
       const beganMs = clock.monotonicMs();
       const rules = {
-        isUncleanAllowed: (topic: TopicImage) => this.#isUncleanAllowed(topic),
+        isUncleanAllowed: (topic: TopicImage) =>
+          this.#facts.isUncleanAllowed(topic),
         lostBy: (topic: string, index: number) =>
-          this.#lostBy(image, topic, index),
+          this.#facts.lostBy(image, topic, index),
       };
       const clean = decideChanges(image, {
         ...rules,
         lostBy: (topic, index) => [
           ...rules.lostBy(topic, index),
-          ...this.#unreachableLeader(image, topic, index),
+          ...this.#facts.unreachableLeader(image, topic, index),
         ],
         topics,
         isLeftAlone,
@@ -475,7 +459,7 @@ export class Controller {
       for (const { topic, index, state } of changes) {
         assertNextState(partitionOf(image, topic, index)!, state);
       }
-      await this.#write(changes, controllerEpoch);
+      await writeStates(this.#options, changes, controllerEpoch);
       for (const { announce } of recovered) announce();
       if (urgent.length > 0) onElected?.(clock.monotonicMs() - beganMs);
       if (changes.length === 0) {
@@ -486,7 +470,7 @@ export class Controller {
         await this.#toolNotes.move(image, controllerEpoch, this.#watchNotes);
         await this.#toolNotes.elect(
           image,
-          (changes) => this.#write(changes, controllerEpoch),
+          (changes) => writeStates(this.#options, changes, controllerEpoch),
           this.#watchNotes,
         );
         await this.throttles.lift(image, controllerEpoch);
@@ -527,41 +511,6 @@ export class Controller {
     });
   }
 
-  #lostBy(
-    { topics }: ClusterImage,
-    topic: string,
-    index: number,
-  ): readonly number[] {
-    const { isReplicaLost, brokerId, links } = this.#options;
-    const others = links?.lostBy(topics.get(topic)!, index) ?? [];
-    return isReplicaLost(topic, index) ? [...others, brokerId] : others;
-  }
-
-  /** The partition's leader, if it is cut off from its followers. */
-  #unreachableLeader(
-    image: ClusterImage,
-    name: string,
-    index: number,
-  ): number[] {
-    const { isLinkCut } = this.#options;
-    const topic = image.topics.get(name)!;
-    const partition = topic.partitions[index];
-    const { leader, replicas } = partition;
-    if (!replicas.some((id) => isLinkCut(id, leader))) return [];
-    const minIsr = effectiveMinIsr(image, topic, partition) ?? 1;
-    const isLive = (id: number) => image.brokers.has(id);
-    const mayLead = (id: number) =>
-      isElectable(partition, image.brokers.get(id)!);
-    return isLeaderUnreachable(partition, {
-        minIsr,
-        isLive,
-        mayLead,
-        isLinkCut,
-      })
-      ? [leader]
-      : [];
-  }
-
   async #handleLogDirFailures(): Promise<void> {
     const { links } = this.#options;
     if (links === null) return;
@@ -570,64 +519,6 @@ export class Controller {
       this.#watchNotes,
     );
     for (const brokerId of brokers) links.askForReplicas(brokerId);
-  }
-
-  #isUncleanAllowed(topic: TopicImage): boolean {
-    const own = topic.config.get("unclean.leader.election.enable");
-    return own === undefined
-      ? this.#options.uncleanElectionDefault()
-      : own === "true";
-  }
-
-  /** Changes of existing partitions go first and together, because clients wait for them. */
-  async #write(
-    changes: readonly PartitionChange[],
-    controllerEpoch: ControllerEpoch,
-  ): Promise<void> {
-    const created = changes.filter(isNew);
-    if (created.length <= NEW_PARTITIONS_PER_WRITE) {
-      return await this.#writePart(changes, controllerEpoch);
-    }
-    await this.#writePart(
-      changes.filter((change) => !isNew(change)),
-      controllerEpoch,
-    );
-    while (created.length > 0) {
-      await giveWay(this.#options.host.clock);
-      await this.#writePart(
-        created.splice(0, NEW_PARTITIONS_PER_WRITE),
-        controllerEpoch,
-      );
-    }
-  }
-
-  async #writePart(
-    changes: readonly PartitionChange[],
-    controllerEpoch: ControllerEpoch,
-  ): Promise<void> {
-    const parents = new Set<string>();
-    for (const { topic, index } of changes.filter(isNew)) {
-      parents.add(partitionsPath(topic)).add(partitionPath(topic, index));
-    }
-    const missing = await missingOf(this.#znodes, [...parents]);
-    const operations = changes.flatMap((change): ZnodeOperation[] => {
-      const { topic, index, state, partitionEpoch } = change;
-      const path = statePath(topic, index);
-      const data = encodeState({
-        ...state,
-        controllerEpoch: controllerEpoch.epoch,
-      });
-      if (!isNew(change)) {
-        return [{ kind: "set", path, data, version: partitionEpoch }];
-      }
-      const made = [partitionsPath(topic), partitionPath(topic, index)]
-        .filter((parent) => missing.delete(parent));
-      return [
-        ...made.map((parent) => createEmpty(parent)),
-        { kind: "create", path, data, mode: "persistent" },
-      ];
-    });
-    await writeFenced(this.#znodes, operations, controllerEpoch);
   }
 
   /** Deletes the topics that are marked for deletion; returns their names. */
@@ -674,14 +565,6 @@ export class Controller {
       if (stat !== null) await this.#znodes.delete(path, -1);
     }
   }
-}
-
-function isNew({ partitionEpoch }: PartitionChange): boolean {
-  return partitionEpoch === -1;
-}
-
-function createEmpty(path: string): ZnodeOperation {
-  return { kind: "create", path, data: null, mode: "persistent" };
 }
 
 function isLost(error: ZkError): boolean {
