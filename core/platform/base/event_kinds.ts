@@ -20,7 +20,7 @@ export interface EventRow {
     | "Describe Cluster"
     | "DescribeConfigs Cluster"
     | "Read Topic __kq_audit";
-  /** A change of state is always logged. Other events are logged once a minute while they repeat. */
+  /** A change of state is always logged. `logEvent` logs other events once a minute while they repeat. */
   readonly isStateChange: boolean;
   readonly doc: string;
 }

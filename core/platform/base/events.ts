@@ -34,6 +34,7 @@ export function logEvent(logger: Logger, whole: ClusterEvent): void {
     {
       ...eventFacts(event),
       logger: EVENT_KINDS[kind].logger,
+      mergesRepeats: true,
     },
   );
 }
@@ -45,7 +46,7 @@ export function logEvents(
   for (const event of events) logEvent(logger, event);
 }
 
-/** Reports an event with a log line that has its own wording. */
+/** Reports an event with a log line that has its own wording, and is written for each repeat. */
 export function eventFacts(event: ClusterEvent): LineFacts {
   return {
     level: EVENT_KINDS[event.kind].level,

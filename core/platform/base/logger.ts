@@ -19,6 +19,8 @@ export interface LineFacts {
   readonly audit?: AuditEvent;
   /** The event that the line reports. A broker keeps it at every log level. */
   readonly event?: ClusterEvent;
+  /** Whether the repeats of `event` may share one line. Tools such as fail2ban count the other lines. */
+  readonly mergesRepeats?: boolean;
 }
 
 /** Diagnostics, one line each; `commands/` decides where they go. */

@@ -31,18 +31,44 @@ function nameOf(number: number): string {
   return `${number}`.replace(/\d/g, (digit) => "ghijklmnop"[Number(digit)]);
 }
 
+function rejectedWrite(host: string, cause: string): ClusterEvent {
+  return { kind: "produce-rejected", client: { host }, cause };
+}
+
+Deno.test("each failed login and rejected connection has its own log line", () => {
+  for (const kind of ["login-failed", "connection-rejected"] as const) {
+    const lines: string[] = [];
+    const { logger } = server((line) => lines.push(line));
+    const peers = Array.from({ length: 30 }, (_, port) => `a:${port}`);
+    for (const peer of peers) {
+      logger(peer, rejectedConnection(peer, "no", kind));
+    }
+    deepStrictEqual(lines, peers);
+  }
+});
+
+Deno.test("a burst of events leaves the rate limit to the logger's other lines", () => {
+  const lines: string[] = [];
+  const { logger } = server((line) => lines.push(line));
+  for (let i = 0; i < 100; i++) {
+    logEvent(logger, rejectedWrite(nameOf(i), "large"));
+  }
+  logger("other", { logger: "kafka.server", level: "info" });
+  deepStrictEqual(lines.slice(50), ["other"]);
+});
+
 Deno.test("repeats from one host are one entry, and one log line a minute", () => {
   const lines: string[] = [];
   const { history, logger, time } = server((line) => lines.push(line));
-  for (let port = 0; port <= 600; port++, time.nowMs += 100) {
-    logger(`Refused a:${port}`, rejectedConnection(`a:${port}`, "no TLS"));
+  for (let i = 0; i <= 600; i++, time.nowMs += 100) {
+    logEvent(logger, rejectedWrite("a", `${i} bytes`));
   }
   deepStrictEqual(lines, [
-    "Refused a:0",
-    "Refused a:600 (600 times since it was last logged)",
+    "Event produce-rejected (client a): 0 bytes",
+    "Event produce-rejected (client a): 600 bytes (600 times since it was last logged)",
   ]);
   deepStrictEqual(
-    history.entries("access").map((
+    history.entries("requests").map((
       { count, firstMs, lastMs },
     ) => [count, lastMs - firstMs]),
     [[601, 60_000]],
@@ -53,10 +79,13 @@ Deno.test("a host that varies its errors leaves the log's rate limit to other ho
   const lines: string[] = [];
   const { logger } = server((line) => lines.push(line));
   for (let i = 0; i < 500; i++) {
-    logger("flood", rejectedConnection("a:1", nameOf(i)));
+    logEvent(logger, rejectedWrite("a", nameOf(i)));
   }
-  logger("other", rejectedConnection("b:1", "no TLS"));
-  deepStrictEqual(lines, [...Array(10).fill("flood"), "other"]);
+  logEvent(logger, rejectedWrite("b", "large"));
+  deepStrictEqual(lines.map((line) => /client (.)/.exec(line)![1]), [
+    ...Array(10).fill("a"),
+    "b",
+  ]);
 });
 
 Deno.test("one user's denials cause at most 100 events in a second", () => {

@@ -1,7 +1,7 @@
 // A server's log: filters lines by logger and level, and enforces limits that clients
 // cannot break. Text from clients cannot inject lines, and each logger is limited to a
-// number of lines per second. Only audited changes are never left out. The repeats of an
-// event are logged at the debug level.
+// number of lines per second. Only audited changes are never left out. The repeats of a
+// line from `logEvent` are logged at the debug level.
 
 import type { Level, LineFacts, Logger } from "../base/logger.ts";
 import { SECOND_MS } from "../base/units.ts";
@@ -91,7 +91,7 @@ export class ServerLog {
       const { audit, event } = facts;
       if (audit) this.onAudit?.(audit);
       this.#keepEvent(facts);
-      if (event) {
+      if (event && facts.mergesRepeats) {
         const count = this.#repeats.admit(
           boundedEvent(event),
           this.#clock.monotonicMs(),
@@ -130,7 +130,8 @@ export class ServerLog {
   ): void {
     const { logger, level } = facts;
     const nowMs = this.#clock.monotonicMs();
-    const key = `${logger} ${level}`;
+    // A burst of events must not displace the logger's other lines.
+    const key = `${logger} ${level} ${facts.mergesRepeats}`;
     const countMax = LINES_PER_SECOND_MAX[level];
     let second = this.#seconds.get(key);
     if (second === undefined || nowMs - second.startMs >= SECOND_MS) {
