@@ -1,9 +1,17 @@
 // The log files of Kafka's start scripts, in which other scripts wait for a server.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import {
+  decodeLatin1,
+  decodeUtf8Lossy,
+  encodeUtf8,
+} from "../../platform/base/bytes.ts";
 import { WARN } from "../../platform/base/logger.ts";
 import { type Disk, type File, HostError } from "../../platform/host/host.ts";
-import { folderOf } from "../../platform/host/paths.ts";
+import {
+  folderOf,
+  normalPath,
+  resolvePath,
+} from "../../platform/host/paths.ts";
 import type { ServerContext } from "./server_monitoring.ts";
 
 type Context = Pick<ServerContext, "scriptPath" | "host" | "process" | "note">;
@@ -11,19 +19,37 @@ type Context = Pick<ServerContext, "scriptPath" | "host" | "process" | "note">;
 /** Begins a file that stands where Kafka has a daemon's output, if kq's output is elsewhere. */
 const POINTER = "kq writes its log to ";
 const CHUNK_BYTES = 1 << 20;
+/** What `ready_phrases.ts` prints. */
+const PHRASES = new RegExp(
+  [
+    /(\[KafkaServer id=\d+\] started \(kafka\.server\.KafkaServer\): Transitioning from RECOVERY to RUNNING\. )?/,
+    /(Awaiting socket connections on [\w.:%-]+ )*/,
+    /\[KafkaRaftServer nodeId=\d+\] Kafka Server started \(kafka\.server\.KafkaRaftServer\)/,
+    /|binding to port [\w.:%-]+\/[\w.:%-]+:\d+/,
+  ].map(({ source }) => source).join(""),
+  "g",
+);
+/** It is shorter than any phrase. */
+const EXPIRED_PHRASE = "(an earlier start)";
 
-/** Call before a daemon starts: no script may find the ready line of an earlier run. */
+/** Call before a daemon starts: no script may find Kafka's ready phrases from an earlier run. */
 export function prepareDaemonOutput(context: Context, path: string): void {
   const { disk } = context.host;
   try {
-    archive(disk, path);
+    expirePhrases(disk, path);
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
-    context.note(`${path} keeps its earlier lines: ${error.message}`, WARN);
+    context.note(
+      `${path} keeps its earlier ready lines: ${error.message}`,
+      WARN,
+    );
   }
   if (context.process.env("LOG_DIR")) return;
   inLogDirectory(context, (directory) => {
     const pointerPath = `${directory}/${outputName(context)}`;
+    const absolute = (each: string): string =>
+      normalPath(resolvePath(context.process.workingDirectory, each));
+    if (absolute(pointerPath) === absolute(path)) return;
     archive(disk, pointerPath);
     append(disk, pointerPath, encodeUtf8(`${POINTER}${path}\n`));
   });
@@ -73,6 +99,29 @@ function inLogDirectory(
       note(`Cannot write to LOG_DIR: ${error.message}`, WARN);
     }
   }
+}
+
+/** Kafka empties the file instead. kq keeps the other lines where they are, because they are its only log. */
+function expirePhrases(disk: Disk, path: string): void {
+  const sizeBytes = disk.stat(path)?.sizeBytes;
+  if (!sizeBytes) return;
+  withFile(disk, path, (file) => {
+    const chunk = new Uint8Array(CHUNK_BYTES);
+    for (let position = 0; position < sizeBytes;) {
+      const text = decodeLatin1(
+        chunk.subarray(0, file.readAt(chunk, position)),
+      );
+      if (text === "") break;
+      const lines = text.slice(0, text.lastIndexOf("\n") + 1) || text;
+      for (const { 0: { length }, index } of lines.matchAll(PHRASES)) {
+        file.writeAt(
+          encodeUtf8(EXPIRED_PHRASE.padEnd(length)),
+          position + index,
+        );
+      }
+      position += lines.length;
+    }
+  });
 }
 
 /** Moves a file's contents to the end of `PATH.old`. The file stays, since another daemon may write to it. */
