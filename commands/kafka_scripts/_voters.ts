@@ -16,7 +16,13 @@ import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
 } from "../../core/platform/wire/kafka/messages/remove_raft_voter.ts";
-import { expectSuccess, nodeFlags, withQuorum } from "./_controllers.ts";
+import { quorumLossByCut } from "../../core/tools/nodes/voter_removal.ts";
+import {
+  expectSuccess,
+  nodeFlags,
+  withNodes,
+  withQuorum,
+} from "./_controllers.ts";
 import { on, required, text, whole } from "./_script.ts";
 import { ZERO_UUID } from "../../core/platform/wire/kafka/schema.ts";
 import { keysOf } from "./_actions.ts";
@@ -125,6 +131,15 @@ export async function removeController(
     );
   }
   if (!flags["dry-run"]) {
+    // Only brokers report their links to the voters.
+    if (flags["bootstrap-controller"] === undefined) {
+      const loss = await withNodes(
+        context,
+        flags,
+        (admin) => quorumLossByCut(admin, voterId),
+      );
+      if (loss !== null) context.note(`warning: ${loss}`);
+    }
     await withQuorum(
       context,
       flags,

@@ -6,6 +6,7 @@ import {
   dryRunFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
+import { offerToCancel } from "../../core/tools/cli/confirmation.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -15,6 +16,7 @@ import { readMarks } from "../../core/tools/brokers/broker_marks.ts";
 import {
   probeVoters,
   quorumLoss,
+  quorumLossByCut,
   removeVoter,
 } from "../../core/tools/nodes/voter_removal.ts";
 
@@ -22,9 +24,20 @@ export default command({
   details: `
     Removes a controller from a dynamic quorum. Do this before you stop a node for good. With
     controller.quorum.auto.join.enable=true, it becomes a voter again at its next start. For a
-    node that is also a broker, kq broker remove does the whole job.`,
+    node that is also a broker, kq broker remove does the whole job.
+
+    If a cut link would leave the remaining voters without a leader, the command warns, and asks
+    on a terminal. With --dry-run, it then exits with 1.`,
   args: [{ name: "ID", doc: "The controller's node.id" }],
-  flags: { ...dryRunFlags, ...connectionFlags },
+  flags: {
+    yes: {
+      kind: "switch",
+      short: "y",
+      doc: "On a terminal, do not ask before a removal that stops the quorum",
+    },
+    ...dryRunFlags,
+    ...connectionFlags,
+  },
   permissions: { needs: "Alter Cluster" },
   noUndo: "the node must join the quorum as a new voter",
   examples: ["kq kraft remove-voter 5"],
@@ -37,6 +50,13 @@ export default command({
       if (flags["dry-run"]) {
         await checkRemoval(admin, voterId);
         return noteDryRun(context, `remove voter ${id}`);
+      }
+      const loss = await quorumLossByCut(admin, voterId);
+      if (loss !== null) {
+        context.note(`warning: ${loss}`);
+        if (!flags.yes) {
+          await offerToCancel(context, `Remove voter ${id} anyway?`);
+        }
       }
       const error = await removeVoter(admin, voterId);
       if (error !== null) throw error;

@@ -1,7 +1,7 @@
 // Removes voters from the metadata quorum, and checks beforehand that it keeps its majority.
 
 import type { Admin } from "../../client/admin.ts";
-import { errorOfCode } from "../../client/client_error.ts";
+import { asError, errorOfCode } from "../../client/client_error.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -15,7 +15,7 @@ import {
   readVoters,
   type Voter,
 } from "../health/quorum_health.ts";
-import { voterFindings } from "../health/voters.ts";
+import { type VoterFindings, voterFindings } from "../health/voters.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
 
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
@@ -27,7 +27,29 @@ export interface ProbedVoter extends Voter {
 
 /** Also asks the voters themselves, because the leader's report shows a stop only after seconds. */
 export async function probeVoters(admin: Admin): Promise<ProbedVoter[]> {
-  const { absent, blocked, brokerId } = await voterFindings(admin);
+  return await votersWith(admin, await voterFindings(admin));
+}
+
+/** As `quorumLoss`, but only while a link is cut. The quorum's leader checks the other cases itself. */
+export async function quorumLossByCut(
+  admin: Admin,
+  voterId: number,
+): Promise<string | null> {
+  const findings = await voterFindings(admin);
+  if (findings.blocked.length === 0) return null;
+  return await votersWith(admin, findings).then(
+    (voters) => quorumLoss(voters, [voterId]),
+    (error) =>
+      `A link to a voter is cut (see kq cluster health), and the voters cannot be read: ${
+        asError(error).message
+      }`,
+  );
+}
+
+async function votersWith(
+  admin: Admin,
+  { absent, blocked, brokerId }: VoterFindings,
+): Promise<ProbedVoter[]> {
   const unreachedBy = (id: number): number[] =>
     blocked.filter(({ nodeId }) => nodeId === id).map(({ voterId }) => voterId);
   return (await readVoters(admin, brokerId)).map((voter) => ({
