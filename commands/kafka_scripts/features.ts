@@ -49,10 +49,9 @@ const ACTION_FLAGS = {
   "upgrade": { uses: [...UPDATE, ...RELEASE] },
   "downgrade": { uses: [...UPDATE, ...RELEASE, "unsafe"] },
   "disable": {
-    uses: [...UPDATE, "unsafe"],
-    rejects: [[RELEASE, "to lower a level, use downgrade"]],
+    uses: [...UPDATE, "metadata", "unsafe"],
+    rejects: [[["release-version"], "to lower a level, use downgrade"]],
   },
-
   "version-mapping": { uses: ["release-version"] },
 } satisfies ActionFlags<Flags>;
 
@@ -64,6 +63,11 @@ export default command({
     const action = actionOfWord(context, flags, ACTION_FLAGS, word);
     if (action === "version-mapping") {
       return await context.out.text(mappingOf(flags["release-version"]));
+    }
+    if (action === "disable" && flags.metadata !== undefined) {
+      context.note(
+        `warning: --metadata with disable lowers ${METADATA_VERSION} to that level; Kafka's tool needs downgrade for this`,
+      );
     }
     if (action !== "describe") return await update(context, flags, action);
     await withQuorum(

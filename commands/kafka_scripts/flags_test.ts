@@ -2,8 +2,10 @@
 // Apache Kafka's tools. These cases also cover values and third flags.
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import type { Host } from "../../core/platform/host/host.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { withBrokers } from "../../core/testing/fixtures/broker_world.ts";
+import { withKraftWorld } from "../../core/testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 import { runScript } from "../../core/tools/cli/run_script.ts";
 import { commands } from "../mod.ts";
@@ -19,19 +21,21 @@ const ACLS = "acls --authorizer-properties zookeeper.connect=zk:2181";
 const ADD = `${ACLS} --add --topic t --allow-principal User:b`;
 const REMOVE = `${ACLS} --remove --force --topic t`;
 
+function scriptOn(host: Host, address: string): Script {
+  return async (line) => {
+    const process = new FakeProcess({ env: { KQ_BOOTSTRAP_SERVER: address } });
+    const code = await runScript(`kafka-${line}`.split(" "), {
+      host,
+      process,
+      table: commands,
+    }, kafkaScripts);
+    return { code, out: process.stdout, err: process.stderr };
+  };
+}
+
 function withScripts(test: (script: Script) => Promise<void>): Promise<void> {
   return withBrokers(1, async (world) => {
-    const script: Script = async (line) => {
-      const process = new FakeProcess({
-        env: { KQ_BOOTSTRAP_SERVER: "b1:9092" },
-      });
-      const code = await runScript(`kafka-${line}`.split(" "), {
-        host: world.host(1),
-        process,
-        table: commands,
-      }, kafkaScripts);
-      return { code, out: process.stdout, err: process.stderr };
-    };
+    const script = scriptOn(world.host(1), "b1:9092");
     for (
       const line of [
         "topics --create --topic t",
@@ -133,6 +137,10 @@ Deno.test("a script whose result is right without a flag runs, and names only th
           "topics --create --topic v --replica-assignment 1,1 --partitions 2",
           "--partitions",
         ],
+        [
+          "topics --alter --topic t --partitions 3 --replication-factor -1",
+          "--replication-factor",
+        ],
         ["topics --delete --topic v --if-exists"],
         ["consumer-groups --describe --group g --state --members", "--state"],
         [
@@ -176,4 +184,19 @@ Deno.test("kafka-acls.sh warns of an ACL that cannot match, and of a removal tha
       equal(code, 0, line);
       match(err, warning);
     }
+  }));
+
+Deno.test("kafka-features.sh disable applies --metadata, with a warning", () =>
+  withKraftWorld({ 1: "broker,controller" }, async (world) => {
+    await world.start();
+    await world.untilSettled();
+    const script = scriptOn(world.host, "n1:9092");
+    const [, level] = /metadata\.version .*Level: (\S+)/.exec(
+      (await script("features describe")).out,
+    )!;
+    const { code, out, err } = await script(
+      `features disable --metadata ${level}`,
+    );
+    equal(code, 0, out + err);
+    match(err, /^warning: --metadata with disable lowers/);
   }));

@@ -310,7 +310,9 @@ function checkKeptLayout(
   flags: Flags,
   partitions: readonly DescribedPartition[],
 ): void {
+  // -1 asks for no particular number.
   if (
+    flags["replication-factor"] !== -1 &&
     partitions.some(({ replicas }) =>
       replicas.length !== flags["replication-factor"]
     )

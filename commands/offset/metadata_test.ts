@@ -69,7 +69,13 @@ Deno.test("only an unchanged offset keeps its metadata, and not in a reset of an
         ["offset import - g", "t,0,1", METADATA],
         ["offset reset g --all-topics --to-current", "", METADATA],
         ["offset import - g", "t,0,0", ""],
+        ["streams reset g --to-current", "", ""],
         ["streams reset g --from-file -", "t,0,1", ""],
+        [
+          "streams reset g --from-file -",
+          "topic,partition,offset,metadata-base64\nt,0,0,bm90ZQ==",
+          "note",
+        ],
       ]
     ) {
       await commit(site, "g", METADATA);
@@ -91,14 +97,16 @@ Deno.test("a copy has the metadata, and its undo removes it", () =>
     equal(await metadataOf(site, "h"), "");
   }));
 
-Deno.test("streams reset rejects --input-topics that the file contradicts", () =>
+Deno.test("streams reset rejects a file that goes beyond --input-topics, and warns of one that lacks a topic", () =>
   withGroup(async (site) => {
     await site.write("u", ["one"]);
     const reset = "streams reset g --from-file - --execute --input-topics";
-    for (const topics of ["u", "t,u"]) {
-      equal((await site.attempt(`${reset} ${topics}`, "t,0,0")).exitCode, 2);
-    }
+    equal((await site.attempt(`${reset} u`, "t,0,0")).exitCode, 2);
     deepEqual(await site.kq("offset export g"), ["t,0,1"]);
+    const partial = await site.attempt(`${reset} t,u`, "t,0,0");
+    equal(partial.exitCode, 0);
+    match(partial.stderr, /warning: .* keep their offsets: u$/m);
+    deepEqual(await site.kq("offset export g"), ["t,0,0"]);
     await site.kq(`${reset} t`, "t,0,0");
   }));
 

@@ -35,7 +35,10 @@ import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { findStreamsGroup } from "./_streams_group.ts";
-import { rejectFlags } from "../../core/tools/cli/args/ignored_flags.ts";
+import {
+  rejectFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 
 export default command({
@@ -140,8 +143,7 @@ export default command({
           ...filed.map(({ topic }) => topic),
         ]);
         if (
-          !filed.every((each) => named.has(partitionKey(each))) ||
-          !inputs.every(({ topic }) => covered.has(topic))
+          !filed.every((each) => named.has(partitionKey(each)))
         ) {
           rejectFlags(
             flags,
@@ -150,10 +152,31 @@ export default command({
             "the file decides what is reset; edit it, or omit --input-topics",
           );
         }
+        // An export has no line for a topic without committed offsets.
+        const omitted = new Set(inputs.map(({ topic }) => topic)).difference(
+          covered,
+        );
+        if (omitted.size > 0) {
+          warnIgnored(
+            context,
+            flags,
+            ["input-topics"],
+            `on topics that the file lacks, which keep their offsets: ${
+              [...omitted].join(", ")
+            }`,
+          );
+        }
       }
-      const moved = await (offsets === null
-        ? plan(inputs, target)
-        : planGiven(admin, offsets));
+      // The committed metadata describes the state, which is deleted. Only a file can give metadata.
+      const moved = offsets === null
+        ? (await plan(inputs, target)).map((each) => ({
+          ...each,
+          newMetadata: "",
+        }))
+        : await planGiven(
+          admin,
+          offsets.map((each) => ({ newMetadata: "", ...each })),
+        );
       const skipped = between.length === 0
         ? []
         : await plan(await inputsOf(admin, application, between), {
@@ -161,12 +184,9 @@ export default command({
           expression: parseOffset("latest", 0),
         });
       const changes = [
-        ...moved.filter(({ topic }) =>
-          !between.includes(topic)
-        ),
+        ...moved.filter(({ topic }) => !between.includes(topic)),
         ...skipped,
-        // The metadata describes the state, which is deleted.
-      ].map((change) => ({ ...change, newMetadata: "" }));
+      ];
       // With offsets to change, `changeOffsets` rejects a running streams group, with its own exit code.
       if (!flags.live && streamsGroup !== null && changes.length === 0) {
         rejectRunning(application, streamsGroup.members);

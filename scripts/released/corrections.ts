@@ -250,6 +250,28 @@ export const wrongResults: readonly WrongResult[] = [
       "topic purge ignored --before beside an offset file, and deleted more than it allowed",
     calls: /^kq topic purge --offset-json-file offsets\.json --before 1/,
   },
+  {
+    releases: ["v0.13.0"],
+    wrongResult:
+      "Kafka's scripts ignored --dry-run or --partition, and so changed more than was asked",
+    calls: /^corrected: kq kafka-(consumer-groups|leader-election)\.sh/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult:
+      "Kafka's scripts exited with 0 without the partitions or the settings that a flag asked for",
+    calls: /^corrected: kq kafka-(topics|configs)\.sh/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult: "offset reset --to-current deleted the offsets' metadata",
+    calls: /^corrected: kq offset reset .* --to-current/,
+  },
+  {
+    releases: ["v0.13.0"],
+    wrongResult: "log verify reported a file manager's files as faults",
+    calls: /^corrected: touch \S+\.DS_Store/,
+  },
 ];
 
 /** Whether the result that a release gave for this call is known to be wrong. */
