@@ -70,7 +70,18 @@ export async function offersOfTables(): Promise<Offers> {
       ),
     ]),
     ["admin server", adminCommands.flatMap(({ names }) => names)],
-    ...Object.entries({
+    // declarations/ records the public members of these exports.
+    ["library library", Object.keys(library)],
+  ]);
+}
+
+/**
+ * The records up to 0.13.0 have every export and method of these modules, public or not. This is
+ * only for comparing with those records: a new record must not freeze what was written for a command.
+ */
+export function offersOfModules(): Offers {
+  return Object.fromEntries(
+    Object.entries({
       library,
       admin,
       consumer,
@@ -80,7 +91,7 @@ export async function offersOfTables(): Promise<Offers> {
       denoHost,
     })
       .flatMap(([name, module]) => moduleEntries(name, module)),
-  ]);
+  );
 }
 
 /** The numbers of arguments that a command accepts, each as one fact. */

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { corrections } from "./corrections.ts";
 import { offersOfLibrary } from "./library.ts";
-import { type Offers, offersOfTables } from "./offers.ts";
+import { type Offers, offersOfModules, offersOfTables } from "./offers.ts";
 import { offersOfData, offersOfSessions } from "./outcomes.ts";
 import { scenarios } from "./scenarios/mod.ts";
 import { verifyScenario } from "./scenarios/scenario.ts";
@@ -36,10 +36,19 @@ function lossesOf(released: Offers, now: Offers): string[] {
 }
 
 const offered = {
+  ...offersOfModules(),
   ...await offersOfTables(),
   ...await offersOfLibrary(),
   ...await withFolder(offersOfSessions),
 };
+
+Deno.test("a new record has the library's exports, but not the methods of its classes", async () => {
+  const recorded = await offersOfTables();
+  deepStrictEqual(
+    Object.keys(offersOfModules()).filter((subject) => subject in recorded),
+    ["library library"],
+  );
+});
 
 for (const { name } of Deno.readDirSync(RELEASES)) {
   const folder = `${RELEASES}${name}`;
