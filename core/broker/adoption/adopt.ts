@@ -18,6 +18,7 @@ import {
 import {
   createIfMissing,
   find,
+  writeInOrder,
 } from "../../replication/controller/metadata_recovery/history.ts";
 import { childrenOf } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
@@ -197,11 +198,11 @@ class Adoption implements NodeAdoption {
   async #report(znodes: ZnodeClient, voterCount: number): Promise<void> {
     const path = `${ADOPTION}/${this.#options.node.settings.nodeId}`;
     const data = encodeJson({ version: 1, ...this.#ownReport(voterCount) });
-    await Promise.all([
-      createIfMissing(znodes, KQ_ROOT),
-      createIfMissing(znodes, ADOPTION),
-      createIfMissing(znodes, path, data),
-      znodes.set(path, data, -1),
+    await writeInOrder([
+      () => createIfMissing(znodes, KQ_ROOT),
+      () => createIfMissing(znodes, ADOPTION),
+      () => createIfMissing(znodes, path, data),
+      () => znodes.set(path, data, -1),
     ]);
   }
 

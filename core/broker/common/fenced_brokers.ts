@@ -7,6 +7,7 @@
 import {
   createIfMissing,
   find,
+  writeInOrder,
 } from "../../replication/controller/metadata_recovery/history.ts";
 import { childrenOf } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
@@ -37,11 +38,11 @@ export async function keepRegistration(
   const path = registrationPath(brokerId);
   const current = await find(znodes, brokerPath(brokerId));
   if (current === null) return;
-  await Promise.all([
-    createIfMissing(znodes, KQ_ROOT),
-    createIfMissing(znodes, REGISTRATIONS),
-    createIfMissing(znodes, path, current.data),
-    znodes.set(path, current.data, -1),
+  await writeInOrder([
+    () => createIfMissing(znodes, KQ_ROOT),
+    () => createIfMissing(znodes, REGISTRATIONS),
+    () => createIfMissing(znodes, path, current.data),
+    () => znodes.set(path, current.data, -1),
   ]);
 }
 

@@ -132,11 +132,26 @@ export async function writeCounter(
     } catch (error) {
       if (!isZkError(error, "NO_NODE")) throw error;
     }
-    await Promise.all([
-      createIfMissing(znodes, KQ_ROOT),
-      createIfMissing(znodes, COUNTERS),
-      createIfMissing(znodes, path, data),
+    await writeInOrder([
+      () => createIfMissing(znodes, KQ_ROOT),
+      () => createIfMissing(znodes, COUNTERS),
+      () => createIfMissing(znodes, path, data),
     ]);
+  }
+}
+
+/**
+ * Sends repeatable writes in one round trip, although each needs the znodes of those before it.
+ * The retries after a lost connection can overtake each other, and the writes then run one by one.
+ */
+export async function writeInOrder(
+  writes: readonly (() => Promise<unknown>)[],
+): Promise<void> {
+  try {
+    await Promise.all(writes.map((write) => write()));
+  } catch (error) {
+    if (!isZkError(error, "NO_NODE")) throw error;
+    for (const write of writes) await write();
   }
 }
 
