@@ -8,12 +8,25 @@ import {
   decodeUtf8Lossy,
   encodeUtf8,
   isUtf8,
-  NO_BYTES,
 } from "../../../platform/base/bytes.ts";
+import { type Token, tokenOf, WORD_BYTES } from "./token.ts";
 
-/** A string is its UTF-8, and digits that a number cannot hold are a bigint. */
+/** A range of UTF-8. It is much cheaper to create than a view, which not every string needs. */
+export class JsonString {
+  constructor(
+    private readonly buffer: ArrayBuffer,
+    private readonly start: number,
+    private readonly end: number,
+  ) {}
+
+  bytes(): Uint8Array {
+    return new Uint8Array(this.buffer, this.start, this.end - this.start);
+  }
+}
+
+/** Digits that a number cannot hold are a bigint. */
 export type JsonValue =
-  | Uint8Array
+  | JsonString
   | number
   | bigint
   | boolean
@@ -25,7 +38,7 @@ const QUOTE = 0x22, COMMA = 0x2c, MINUS = 0x2d, ZERO = 0x30, COLON = 0x3a;
 const OPEN_ARRAY = 0x5b, BACKSLASH = 0x5c, CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b, CLOSE_OBJECT = 0x7d;
 const LETTER_U = 0x75;
-const NULL = encodeUtf8("null");
+const NULL = tokenOf("null");
 /** Any number of this many digits is exact. */
 const EXACT_DIGITS = 15;
 
@@ -40,19 +53,20 @@ export class JsonObjectParser {
   /** The first field of the last object that has none of the names. */
   unknownName: string | null = null;
   readonly #names: readonly string[];
-  readonly #quotedNames: readonly Uint8Array[];
-  readonly #values: (JsonValue | undefined)[];
-  #bytes: Uint8Array = NO_BYTES;
-  #at = 0;
+  readonly #nameTokens: readonly Token[];
+  /**
+   * A free word, the input, and a word of zeros, at which every loop stops. The unescaped strings
+   * overwrite it from the start, so they end at least a word before `#at`.
+   */
   #buffer = new ArrayBuffer(0);
-  /** The strings of the current object, one after another. */
-  #strings = new Uint8Array(this.#buffer);
+  #bytes = new Uint8Array(this.#buffer);
+  #view = new DataView(this.#buffer);
+  #at = 0;
   #stringsEnd = 0;
 
   constructor(names: readonly string[]) {
     this.#names = names;
-    this.#quotedNames = names.map((name) => encodeUtf8(JSON.stringify(name)));
-    this.#values = names.map(() => undefined);
+    this.#nameTokens = names.map((name) => tokenOf(`${JSON.stringify(name)}:`));
   }
 
   /**
@@ -60,46 +74,50 @@ export class JsonObjectParser {
    * @throws {SyntaxError} If the bytes are not one JSON object in UTF-8.
    */
   parse(bytes: Uint8Array): readonly (JsonValue | undefined)[] {
-    if (bytes.length > this.#strings.length) {
-      this.#strings = new Uint8Array(
-        this.#buffer = new ArrayBuffer(2 * bytes.length),
-      );
+    const end = WORD_BYTES + bytes.length;
+    if (end + WORD_BYTES > this.#bytes.length) {
+      this.#buffer = new ArrayBuffer(2 * end);
+      this.#bytes = new Uint8Array(this.#buffer);
+      this.#view = new DataView(this.#buffer);
     }
-    const values = this.#values;
-    for (let index = 0; index < values.length; index++) {
-      values[index] = undefined;
-    }
-    this.#bytes = bytes;
-    this.#at = this.#stringsEnd = 0;
+    this.#bytes.set(bytes, WORD_BYTES);
+    this.#view.setInt32(end, 0);
+    const values = new Array<JsonValue | undefined>(this.#names.length);
+    this.#at = WORD_BYTES;
+    this.#stringsEnd = 0;
     this.unknownName = null;
     this.#expect(OPEN_OBJECT);
     if (!this.#skips(CLOSE_OBJECT)) {
       let index = -1;
       do {
         index = this.#nameIndex(index + 1);
-        this.#expect(COLON);
         const value = this.#value();
         if (index >= 0) values[index] = value;
       } while (this.#skips(COMMA));
       this.#expect(CLOSE_OBJECT);
     }
-    if (this.#peek() !== -1) throw this.#invalid();
+    this.#peek();
+    if (this.#at !== end) throw this.#invalid();
     return values;
   }
 
   /** Fields usually come in the order of the names. */
   #nameIndex(likely: number): number {
     this.#peek();
-    for (let index = likely; index < this.#quotedNames.length; index++) {
-      if (this.#skipsWord(this.#quotedNames[index])) return index;
+    for (let index = likely; index < this.#nameTokens.length; index++) {
+      if (this.#skipsToken(this.#nameTokens[index])) return index;
     }
     const name = this.#name(), index = this.#names.indexOf(name);
     if (index < 0) this.unknownName ??= name;
     return index;
   }
 
+  /** Reads a name and its colon. */
   #name(): string {
-    return decodeUtf8(this.#string());
+    if (this.#peek() !== QUOTE) throw this.#invalid();
+    const name = decodeUtf8(this.#string().bytes());
+    this.#expect(COLON);
+    return name;
   }
 
   #value(): JsonValue {
@@ -107,7 +125,7 @@ export class JsonObjectParser {
     if (first === QUOTE) return this.#string();
     if (first === OPEN_ARRAY) return this.#array();
     if (first === OPEN_OBJECT) return this.#object();
-    return this.#skipsWord(NULL) ? null : this.#scalar();
+    return this.#skipsToken(NULL) ? null : this.#scalar();
   }
 
   #array(): JsonValue[] {
@@ -125,7 +143,6 @@ export class JsonObjectParser {
     if (this.#skips(CLOSE_OBJECT)) return fields;
     do {
       const name = this.#name();
-      this.#expect(COLON);
       fields.set(name, this.#value());
     } while (this.#skips(COMMA));
     this.#expect(CLOSE_OBJECT);
@@ -137,7 +154,7 @@ export class JsonObjectParser {
     const bytes = this.#bytes, start = this.#at;
     const first = bytes[start] === MINUS ? start + 1 : start;
     let at = first, value = 0, isInteger = true;
-    for (; at < bytes.length; at++) {
+    for (;; at++) {
       const byte = bytes[at];
       if (byte >= ZERO && byte <= ZERO + 9) value = 10 * value + (byte - ZERO);
       else if (
@@ -157,33 +174,40 @@ export class JsonObjectParser {
       : JSON.parse(text);
   }
 
-  #string(): Uint8Array {
-    this.#expect(QUOTE);
-    const bytes = this.#bytes, target = this.#strings, start = this.#stringsEnd;
-    let at = this.#at, to = start, bits = 0;
+  /** Copies whole words, and keeps the bytes before the first special byte. `| 0` saves overflow checks. */
+  #string(): JsonString {
+    const view = this.#view, start = this.#stringsEnd;
+    let at = this.#at + 1, to = start, bits = 0;
     for (;;) {
-      // Past the end, this is 0.
-      let byte = bytes[at++] | 0;
-      if (byte === QUOTE) break;
-      if (byte < 0x20) throw this.#invalid();
-      if (byte === BACKSLASH) {
-        byte = UNESCAPED[bytes[at++] | 0];
-        if (byte === 0) {
-          this.#at = at - 2;
-          const characters = this.#unicodeEscapes();
-          target.set(characters, to);
-          to += characters.length;
-          at = this.#at;
-          continue;
-        }
+      const word = view.getInt32(at, true), marks = markSpecialBytes(word);
+      view.setInt32(to, word, true);
+      bits |= word;
+      if (marks === 0) {
+        at = at + 4 | 0;
+        to = to + 4 | 0;
+        continue;
       }
-      bits |= byte;
-      target[to++] = byte;
+      const count = firstMarked(marks), byte = word >> 8 * count & 0xff;
+      at = at + count + 1 | 0;
+      to = to + count | 0;
+      if (byte === QUOTE) break;
+      if (byte !== BACKSLASH) throw this.#invalid();
+      const unescaped = UNESCAPED[view.getUint8(at++)];
+      if (unescaped !== 0) view.setUint8(to++, unescaped);
+      else {
+        this.#at = at - 2;
+        const characters = this.#unicodeEscapes();
+        this.#bytes.set(characters, to);
+        to += characters.length;
+        at = this.#at;
+      }
     }
     this.#at = at;
     this.#stringsEnd = to;
-    const string = new Uint8Array(this.#buffer, start, to - start);
-    if (bits >= 0x80 && !isUtf8(string)) throw this.#invalid();
+    const string = new JsonString(this.#buffer, start, to);
+    if ((bits & 0x80808080) !== 0 && !isUtf8(string.bytes())) {
+      throw this.#invalid();
+    }
     return string;
   }
 
@@ -208,16 +232,14 @@ export class JsonObjectParser {
     return encodeUtf8(text);
   }
 
-  /** Skips white space. @returns The next byte; -1 at the end. */
+  /** Skips white space. @returns The next byte; 0 at the end. */
   #peek(): number {
-    const bytes = this.#bytes;
-    for (; this.#at < bytes.length; this.#at++) {
-      const byte = bytes[this.#at];
-      if (
-        byte > 0x20 || byte !== 0x20 && byte !== 9 && byte !== 10 && byte !== 13
-      ) return byte;
-    }
-    return -1;
+    let byte = this.#bytes[this.#at];
+    while (
+      byte <= 0x20 &&
+      (byte === 0x20 || byte === 9 || byte === 10 || byte === 13)
+    ) byte = this.#bytes[++this.#at];
+    return byte;
   }
 
   #skips(byte: number): boolean {
@@ -226,12 +248,17 @@ export class JsonObjectParser {
     return true;
   }
 
-  #skipsWord(word: Uint8Array): boolean {
-    const bytes = this.#bytes, at = this.#at;
-    for (let i = 0; i < word.length; i++) {
-      if (bytes[at + i] !== word[i]) return false;
+  #skipsToken({ words, sizeBytes }: Token): boolean {
+    const view = this.#view, end = this.#at + sizeBytes;
+    let at = this.#at, index = 0;
+    for (; at + 4 < end; at += 4) {
+      if (view.getInt32(at, true) !== words[index++]) return false;
     }
-    this.#at = at + word.length;
+    // The shift drops the bytes after the token.
+    if ((view.getInt32(at, true) ^ words[index]) << 8 * (at + 4 - end) !== 0) {
+      return false;
+    }
+    this.#at = end;
     return true;
   }
 
@@ -240,6 +267,19 @@ export class JsonObjectParser {
   }
 
   #invalid(): SyntaxError {
-    return new SyntaxError(`Invalid JSON near byte ${this.#at}`);
+    return new SyntaxError(`Invalid JSON near byte ${this.#at - WORD_BYTES}`);
   }
+}
+
+/** @returns 0 if a word has no quote, backslash or control character; otherwise marks for `firstMarked`. */
+function markSpecialBytes(word: number): number {
+  // Subtracting n sets the top bit of an ASCII byte below n. The first XOR swaps the quote with
+  // the space, next to the control characters. The second turns the backslash into 0.
+  return ((word ^ 0x02020202) - 0x21212121 | (word ^ 0x5c5c5c5c) - 0x01010101) &
+    ~word & 0x80808080;
+}
+
+/** The index of the first marked byte. Later marks may be wrong, because subtraction borrows. */
+function firstMarked(marks: number): number {
+  return 31 - Math.clz32(marks & -marks) >> 3;
 }

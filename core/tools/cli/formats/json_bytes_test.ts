@@ -1,21 +1,41 @@
 import { deepEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { JsonObjectParser } from "./json_bytes.ts";
+import { JsonObjectParser, JsonString } from "./json_bytes.ts";
 
-const NAMES = ["a", "bc"];
+const NAMES = ["a", "bc", "def", "defghijk"];
 
 /** The common form of both parsers' results. */
 function plain(value: unknown): unknown {
-  if (value instanceof Uint8Array) return decodeUtf8(value);
+  if (value instanceof JsonString) return decodeUtf8(value.bytes());
   if (typeof value === "string") return value.toWellFormed();
   if (typeof value === "bigint") return Number(value);
-  if (Array.isArray(value)) return value.map(plain);
+  if (Array.isArray(value)) return Array.from(value, plain);
   if (!(value instanceof Object)) return value;
   return new Map(
     [...value instanceof Map ? value : Object.entries(value)].map((
       [name, item],
     ) => [plain(name), plain(item)]),
+  );
+}
+
+function assertParsesAsRuntime(
+  parser: JsonObjectParser,
+  bytes: Uint8Array,
+): void {
+  let expected: Record<string, unknown>;
+  try {
+    expected = JSON.parse(decodeUtf8(bytes));
+  } catch {
+    return throws(() => parser.parse(bytes), SyntaxError);
+  }
+  deepEqual(
+    plain(parser.parse(bytes)),
+    NAMES.map((name) => plain(expected[name])),
+  );
+  deepEqual(
+    parser.unknownName === null,
+    Object.keys(expected).every((name) => NAMES.includes(name)),
   );
 }
 
@@ -40,7 +60,19 @@ Deno.test("JsonObjectParser accepts and returns what JSON.parse does", () => {
     }).map((text) => `"${text}"`),
   );
   const objects = fc.array(
-    fc.tuple(fc.constantFrom('"a"', ' "bc"\t', '"\\u0061"', '"b"'), values),
+    fc.tuple(
+      fc.constantFrom(
+        '"a"',
+        ' "bc"\t',
+        '"\\u0061"',
+        '"b"',
+        '"bc"',
+        '"def"',
+        '"defghijk"',
+        '"defghijx"',
+      ),
+      values,
+    ),
     { maxLength: 3 },
   )
     .map((fields) => `{${fields.map((field) => field.join(":"))}}`);
@@ -59,22 +91,41 @@ Deno.test("JsonObjectParser accepts and returns what JSON.parse does", () => {
         const bytes = Uint8Array.from(
           whole.toSpliced(at % (whole.length + 1), removedCount, ...typo),
         );
-        let expected: Record<string, unknown>;
-        try {
-          expected = JSON.parse(decodeUtf8(bytes));
-        } catch {
-          return throws(() => parser.parse(bytes), SyntaxError);
-        }
-        deepEqual(
-          plain(parser.parse(bytes)),
-          NAMES.map((name) => plain(expected[name])),
-        );
-        deepEqual(
-          parser.unknownName === null,
-          Object.keys(expected).every((name) => NAMES.includes(name)),
-        );
+        assertParsesAsRuntime(parser, bytes);
       },
     ),
     { seed: 1, numRuns: 3000 },
   );
+});
+
+Deno.test("JsonObjectParser reads every byte at every position of a word", () => {
+  const parser = new JsonObjectParser(NAMES);
+  for (const before of ["", "x", "é", "# ]", "\\", "x\\", '\\"\\', "xyz\\"]) {
+    for (const after of ['"}', '#]\\n"}', "}"]) {
+      for (let byte = 0; byte < 256; byte++) {
+        assertParsesAsRuntime(
+          parser,
+          Uint8Array.of(
+            ...encodeUtf8(`{"a":"${before}`),
+            byte,
+            ...encodeUtf8(after),
+          ),
+        );
+      }
+    }
+  }
+});
+
+Deno.test("JsonObjectParser does not read past the end of a truncated line", () => {
+  const whole = encodeUtf8(
+    '{"a":null,"bc":[12,{"x":true}],"defghijk":"é\\n\\u00e9"} ',
+  );
+  // The first line decides the size of the buffer, and leaves its bytes there.
+  for (let first = 0; first <= whole.length; first++) {
+    for (let second = 0; second <= whole.length; second++) {
+      const parser = new JsonObjectParser(NAMES);
+      assertParsesAsRuntime(parser, whole.subarray(0, first));
+      assertParsesAsRuntime(parser, whole.subarray(0, second));
+    }
+  }
 });

@@ -12,7 +12,6 @@ import {
   encodeBase64,
   encodeUtf8,
   isUtf8,
-  NO_BYTES,
 } from "../../../platform/base/bytes.ts";
 import { type Int64, toInt64 } from "../../../platform/base/int64.ts";
 import { didYouMean } from "../../../platform/config/did_you_mean.ts";
@@ -23,10 +22,11 @@ import {
   withContent,
 } from "./printed_record.ts";
 import { UsageError } from "../usage_error.ts";
+import { tokenOf, writeToken } from "./token.ts";
 import { writeJsonBytes } from "./quoted_bytes.ts";
 import type { RecordWriter } from "./record_writer.ts";
 import type { Place } from "./input_place.ts";
-import { JsonObjectParser, type JsonValue } from "./json_bytes.ts";
+import { JsonObjectParser, JsonString, type JsonValue } from "./json_bytes.ts";
 
 /** The JSON representation of bytes. */
 export type JsonBytes = string | { readonly base64: string } | null;
@@ -74,15 +74,15 @@ export function recordToJson(record: PrintedRecord): JsonRecord {
   };
 }
 
-const TIMESTAMP = encodeUtf8(',"timestamp":');
-const VALUE = encodeUtf8(',"value":');
-const HEADERS = encodeUtf8(',"headers":[');
+const TIMESTAMP = tokenOf(',"timestamp":');
+const VALUE = tokenOf(',"value":');
+const HEADERS = tokenOf(',"headers":[');
 
 /** Writes the object as text, which `recordFromJson` reads. */
 export function jsonRecordWriter(): RecordWriter {
   // The fields that the records of a batch share are formatted once.
   let shared: PrintedRecord | null = null;
-  let beforeOffset = NO_BYTES, beforeKey = NO_BYTES;
+  let beforeOffset = tokenOf(""), beforeKey = tokenOf("");
   return (out, record) => {
     const { topic, partition, timestampType, leaderEpoch, headers } = record;
     if (
@@ -92,26 +92,26 @@ export function jsonRecordWriter(): RecordWriter {
       shared.leaderEpoch !== leaderEpoch
     ) {
       shared = withContent(record, null, null);
-      beforeOffset = encodeUtf8(
+      beforeOffset = tokenOf(
         `{"topic":${JSON.stringify(topic)},"partition":${partition},"offset":`,
       );
-      beforeKey = encodeUtf8(
+      beforeKey = tokenOf(
         `,"timestampType":"${timestampType}","leaderEpoch":${leaderEpoch},"key":`,
       );
     }
-    out.bytes(beforeOffset);
+    writeToken(out, beforeOffset);
     out.decimal(record.offset);
-    out.bytes(TIMESTAMP);
+    writeToken(out, TIMESTAMP);
     out.decimal(record.wideTimestampMs ?? record.timestampMs);
-    out.bytes(beforeKey);
+    writeToken(out, beforeKey);
     writeJsonBytes(out, record.key);
-    out.bytes(VALUE);
+    writeToken(out, VALUE);
     writeJsonBytes(out, record.value);
-    out.bytes(HEADERS);
+    writeToken(out, HEADERS);
     for (let i = 0; i < headers.length; i++) {
       out.text(i === 0 ? '{"key":' : ',{"key":');
       writeJsonBytes(out, encodeUtf8(headers[i].key));
-      out.bytes(VALUE);
+      writeToken(out, VALUE);
       writeJsonBytes(out, headers[i].value);
       out.text("}");
     }
@@ -173,7 +173,7 @@ export function recordFromJson(
       `${place}: expected a record with a value (null for a tombstone)`,
     );
   }
-  if (topic !== undefined && !(topic instanceof Uint8Array)) {
+  if (topic !== undefined && !(topic instanceof JsonString)) {
     throw wrong(place, "topic", "a name");
   }
   const isWide = typeof timestamp === "bigint" && timestamp > 0 &&
@@ -239,17 +239,18 @@ function bytesOf(
   place: Place,
   field: string,
 ): Uint8Array | null {
-  if (value === null || value instanceof Uint8Array) return value;
+  if (value === null) return null;
+  if (value instanceof JsonString) return value.bytes();
   const base64 = value instanceof Map && value.size === 1 &&
     value.get("base64");
-  if (!(base64 instanceof Uint8Array)) {
+  if (!(base64 instanceof JsonString)) {
     const hint = field === "headers"
       ? ""
       : `; to send JSON as text, convert it with jq -c '.${field} |= tojson'`;
     throw wrong(place, field, `a text, {"base64": …} or null${hint}`);
   }
   try {
-    return decodeBase64(decodeUtf8(base64));
+    return decodeBase64(decodeUtf8(base64.bytes()));
   } catch {
     throw wrong(place, field, "base64");
   }
@@ -258,13 +259,16 @@ function bytesOf(
 function headersOf(value: JsonValue, place: Place): PrintedHeader[] {
   const expected = 'a list of {"key": …, "value": …}';
   if (!Array.isArray(value)) throw wrong(place, "headers", expected);
-  return value.map((header) => {
+  // Optimized `map` returns another kind of array, for which V8 would recompile the producer.
+  const headers: PrintedHeader[] = [];
+  for (const header of value) {
     if (!(header instanceof Map)) throw wrong(place, "headers", expected);
     const key = header.get("key");
-    if (!(key instanceof Uint8Array)) throw wrong(place, "headers", expected);
-    return {
-      key: decodeUtf8(key),
+    if (!(key instanceof JsonString)) throw wrong(place, "headers", expected);
+    headers.push({
+      key: decodeUtf8(key.bytes()),
       value: bytesOf(header.get("value") ?? null, place, "headers"),
-    };
-  });
+    });
+  }
+  return headers;
 }
