@@ -17,6 +17,8 @@
 // - Silence is counted in this broker's own timer ticks, so its own pause adds one tick.
 // - A broker that reaches fewer than half of the cluster suspects no other broker.
 // - Neither does a broker that loses packets on most of its links.
+// - A broker that is catching up may have saturated its own link. It does not suspect the
+//   controller, and so does not take over, while another broker still reaches the controller.
 // - A broker that came back twice within a minute gets a longer timeout.
 
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
@@ -385,6 +387,7 @@ export class PeerHeartbeats {
     );
     const factor = timeoutFactor(peer);
     if (peer.missedTicks < TICKS_PER_TIMEOUT * factor) return;
+    if (this.#awaitsWitness(brokerId)) return;
     peer.isSilent = true;
     logger(
       `Broker ${brokerId} has not responded for ${
@@ -400,6 +403,20 @@ export class PeerHeartbeats {
       }),
     );
     onSilent(brokerId, peer.epoch);
+  }
+
+  #awaitsWitness(suspectId: number): boolean {
+    const { image, brokerId } = this.#options.cluster;
+    if (suspectId !== image.controllerId) return false;
+    const isReachedByOthers = this.#peers.values().some((peer) =>
+      isResponding(peer) && !peer.silentBrokers.includes(suspectId)
+    );
+    return isReachedByOthers &&
+      image.topics.values().some(({ partitions }) =>
+        partitions.some(({ replicas, isr }) =>
+          replicas.includes(brokerId) && !isr.includes(brokerId)
+        )
+      );
   }
 
   async #send(brokerId: number, peer: Peer): Promise<void> {
