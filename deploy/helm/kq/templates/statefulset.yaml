@@ -100,6 +100,11 @@ spec:
                 echo "$POD_NAME has no label {{ . }}: correct rack.podLabel, or use rack.perPod" >&2; exit 2
               fi
               {{- end }}
+              {{- with .Values.startDelaySeconds }}
+              echo "Waiting {{ . }} s before the broker starts (startDelaySeconds)"
+              trap 'exit 0' TERM
+              sleep {{ . }} & wait
+              {{- end }}
               exec kq broker start --from-env
           env:
             - name: KQ_REPLACES

@@ -16,8 +16,11 @@ const AWAIT_ALL = "for id in 0 1 2; do await_pod kq-$id; done";
 const OWN_RESTARTS = "Restart the pods yourself";
 
 /** The manual's upgrade, with more flags for Helm. */
-function documentedUpgrade(flags: string): string {
-  return blocksOf("Upgrade or change a setting")[0].replace(
+function documentedUpgrade(
+  flags: string,
+  heading: string = "Upgrade or change a setting",
+): string {
+  return blocksOf(heading)[0].replace(
     "deploy/helm/kq",
     `$& ${flags}`,
   );
@@ -46,11 +49,19 @@ async function drainAll(scene: Scene): Promise<void> {
 export const restartTasks: Tasks = {
   "upgrade": async (scene) => {
     await installPrevious(scene);
-    await scene.expectReplaced(
-      3,
-      () => scene.sh(documentedUpgrade(`--set image.tag= ${NO_PAUSE}`)),
-    );
-    await scene.check();
+    scene.addBacklogs();
+    for (
+      const upgrade of [
+        documentedUpgrade(
+          `--set image.tag= ${NO_PAUSE}`,
+          "Upgrade from 0.13.0 or earlier",
+        ),
+        documentedUpgrade("--set startDelaySeconds=0"),
+      ]
+    ) {
+      await scene.expectReplaced(3, () => scene.sh(upgrade));
+      await scene.check();
+    }
   },
 
   // --reuse-values leaves out the defaults of all newer values.
@@ -59,12 +70,14 @@ export const restartTasks: Tasks = {
     const [setOnDelete, roll] = blocksOf(OWN_RESTARTS);
     await scene.expectReplaced(
       0,
-      () => scene.sh(`${setOnDelete} ${UPGRADE} --set image.tag=`),
+      () =>
+        scene.sh(
+          `${setOnDelete} ${UPGRADE} --set image.tag=,startDelaySeconds=30`,
+        ),
     );
     scene.addBacklogs();
     await scene.expectReplaced(3, () => scene.sh(roll));
-    // A leader of 0.13.0 waits up to 30 s for a follower that returns with a backlog.
-    await scene.check({ mayPause: true });
+    await scene.check();
   },
 
   "wrong-setting": async (scene) => {
