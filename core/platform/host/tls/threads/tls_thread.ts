@@ -10,12 +10,11 @@ import {
 import { connectToMainThread } from "../../deno/worker.ts";
 import { lowerThreadPriority } from "../../linux/cores.ts";
 import type { TlsServer } from "../tls.ts";
-import { fromPayload, type ThreadSetup, ToThread } from "./messages.ts";
+import { fromPayload, type ThreadSetup, ToMain, ToThread } from "./messages.ts";
 import { ThreadSocket } from "./socket.ts";
 import { socketBuffers } from "../../node/socket_buffers.ts";
 import { collectGarbage } from "../../deno/garbage.ts";
 
-lowerThreadPriority();
 connectToMainThread<ThreadSetup, never>((setup) => void serve(setup));
 
 async function serve(setup: ThreadSetup): Promise<void> {
@@ -24,12 +23,20 @@ async function serve(setup: ThreadSetup): Promise<void> {
   const writer = new RingWriter(setup.toMain, (run) => process.nextTick(run));
   const sockets = new Map<number, ThreadSocket>();
   let server: TlsServer;
+  let isWarm = false;
 
   const adopt = (id: number, descriptor: number) => {
     const { claimedCount, fileChangeCount } = setup;
     if (Atomics.compareExchange(claimedCount, 0, id - 1, id) !== id - 1) return;
     const socket = new ThreadSocket({
-      post: (kind, value, payload) => writer.post(kind, id, value, payload),
+      post: (kind, value, payload) => {
+        writer.post(kind, id, value, payload);
+        if (isWarm || kind !== ToMain.secured) return;
+        // The first handshake loads the runtime's TLS modules, which takes seconds at a low
+        // priority on a busy machine.
+        isWarm = true;
+        lowerThreadPriority();
+      },
       fileChangeCount,
       onClosed: () => sockets.delete(id),
     });
