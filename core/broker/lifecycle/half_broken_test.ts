@@ -247,6 +247,42 @@ Deno.test("a follower that registers again, and still cannot reach its leader, d
     ok(heartbeats.isSilent(ids[1]), "although it has never responded");
   }, { count: 5 }));
 
+Deno.test("a follower that is slowed by another topic's backlog joins only an ISR that needs it", () =>
+  withScene(async ({ world, ids, state, wait, write }) => {
+    const { clock } = world.zk.host;
+    const leader = world.broker(ids[0]);
+    const { cluster } = leader.broker;
+    await cluster.createTopic({
+      name: "big",
+      assignments: new Map([[0, [...ids]]]),
+    });
+    const isrOf = (topic: string) =>
+      cluster.image.topics.get(topic)!.partitions[0].isr;
+    await wait(1000);
+    await world.broker(ids[1]).stop();
+    const client = await leader.connect();
+    for (let index = 0; index < 24; index++) {
+      await produceOne(
+        client,
+        index < 3 ? "t" : "big",
+        batchOf(["x".repeat(500_000)]),
+      );
+    }
+    world.zk.net.slow(`b${ids[0]}`, `b${ids[1]}`, 400);
+    await world.start(ids[1]);
+    await wait(6000);
+    const startMs = clock.monotonicMs();
+    equal(await write(), ErrorCode.NONE);
+    ok(clock.monotonicMs() - startMs < 100);
+    deepEqual(state().isr, [ids[0], ids[2]]);
+
+    await world.broker(ids[2]).stop();
+    await until(world.zk.host, () => isrOf("t").includes(ids[1]));
+    deepEqual(isrOf("big"), [ids[0]]);
+    await world.start(ids[2]);
+    await world.untilAll(() => isrOf("big").length === 3);
+  }, { count: 4 }));
+
 Deno.test("a follower leaves the reserved space free, and deletes what its leader deletes", () =>
   withScene(async ({ world, ids, state, write, fill, wait }) => {
     const { disk } = world.machines[ids[1] - 1];

@@ -9,6 +9,7 @@
 // Source: Kafka documentation, "Replication"; KIP-101, KIP-279, KIP-595.
 
 import { type Logger, stackOf } from "../../../platform/base/logger.ts";
+import { sum } from "../../../platform/base/sum.ts";
 import { isLoginFailure } from "../../../client/sasl_authentication.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import { giveWay, type Host, sleep } from "../../../platform/host/host.ts";
@@ -35,6 +36,7 @@ import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 import { MissedTombstones } from "./missed_tombstones.ts";
 import { isCorruption } from "../../../log/corrupt_file_error.ts";
 import type { BrokerCalls } from "../compare/requests.ts";
+import { DeferredJoins, SLOW_FETCH_MS } from "./deferred_joins.ts";
 import { FollowerRecovery } from "./follower_recovery.ts";
 import { LeaderLookups } from "./leader_lookups.ts";
 import { stepAfterResponse, stepBeforeFetch } from "./next_step.ts";
@@ -96,6 +98,7 @@ export class ReplicaFetcher {
   readonly #recovery: FollowerRecovery;
   readonly #leader: LeaderLookups;
   readonly #behind: WriteBehind;
+  readonly #joins: DeferredJoins;
   readonly #tombstones: MissedTombstones;
   #isClosed = false;
   #isRunning = false;
@@ -135,6 +138,7 @@ export class ReplicaFetcher {
     });
     this.#waits = new Purgatory(options.host.clock);
     this.#behind = new WriteBehind(options.host.disk);
+    this.#joins = new DeferredJoins(options.brokerId);
   }
 
   /** Since when its requests have had no response; `Infinity` if the last one had. */
@@ -189,6 +193,11 @@ export class ReplicaFetcher {
     });
     switch (step) {
       case "fetch":
+        if (
+          this.#joins.mustWait(partition, log.config["min.insync.replicas"])
+        ) {
+          return this.#runner.backOff(partition);
+        }
         return this.#session.want(
           partition,
           positionOf(log, leadership.leaderEpoch),
@@ -240,6 +249,7 @@ export class ReplicaFetcher {
       }
       if (this.#unwritten.length > 0) await this.#awaitWrites();
     }
+    this.#joins.setSaturated(false);
     // In the same step as the check that ends the loop, so that the next caller restarts
     // it.
     this.#isRunning = false;
@@ -363,6 +373,11 @@ export class ReplicaFetcher {
         ({ partition }) => partition,
       ),
     }));
+    const { clock } = this.#options.host;
+    this.#joins.setSaturated(
+      clock.monotonicMs() - this.#waitingSinceMs > SLOW_FETCH_MS &&
+        isCutOff(response, now),
+    );
     this.#waitingSinceMs = Infinity;
     if (this.#isClosed) return;
     if (response.errorCode !== ErrorCode.NONE) {
@@ -377,7 +392,6 @@ export class ReplicaFetcher {
         partitions.some(({ records }) => records?.length)
       ),
     );
-    const { clock } = this.#options.host;
     let turnEndMs = clock.monotonicMs() + TURN_MS;
     let copied: Uint8Array | null = null;
     for (const { topicId, partitions } of response.responses) {
@@ -490,8 +504,10 @@ export class ReplicaFetcher {
       );
     }
     metrics.lags.set(partition, highWatermark - log.logEndOffset);
-    if (log.logEndOffset >= highWatermark) this.#upToDate.add(partition);
-    else this.#upToDate.delete(partition);
+    if (log.logEndOffset >= highWatermark) {
+      this.#upToDate.add(partition);
+      this.#joins.onCaughtUp(partition, asked.fetchOffset < highWatermark);
+    } else this.#upToDate.delete(partition);
     const flushed = isAdded && log.logEndOffset < highWatermark
       ? this.#behind.copied(log, records?.length ?? 0)
       : null;
@@ -526,6 +542,15 @@ const SOON_MS = 20;
 
 /** How long a fetch waits for partitions whose records are being written or synced. */
 const WORK_WAIT_MS = 100;
+
+/** Whether a size limit has kept records out of a response. */
+function isCutOff({ responses }: FetchResponse, config: BrokerConfig): boolean {
+  const sizes = responses.flatMap(({ partitions }) =>
+    partitions.map(({ records }) => records?.length ?? 0)
+  );
+  return sizes.some((size) => size >= config["replica.fetch.max.bytes"]) ||
+    sum(sizes) >= config["replica.fetch.response.max.bytes"];
+}
 
 function positionOf(log: PartitionLog, leaderEpoch: number): FetchPosition {
   return {
