@@ -81,16 +81,13 @@ export class PodWorker {
     });
   }
 
-  /** @param rate In bits per second, such as `8M`; no limit if omitted. */
-  async limitLink(rate?: string): Promise<void> {
-    const discipline = rate === undefined
-      ? ["pfifo"]
-      : ["tbf", "rate", `${rate}bit`, "burst", "256k", "latency", "50ms"];
-    await shell('tc qdisc replace dev "$@"', [
-      this.container!.device,
-      "root",
-      ...discipline,
-    ]);
+  /** @param rate In bits per second, such as `8M`. */
+  async limitLink(rate: string = "10G"): Promise<void> {
+    // Removing the queue would drop its packets, and TCP would take seconds to send them again.
+    await shell(
+      'tc qdisc replace dev "$1" root handle 1: tbf rate "$2bit" burst 256k latency 50ms',
+      [this.container!.device, rate],
+    );
   }
 
   async #create(): Promise<Container | null> {

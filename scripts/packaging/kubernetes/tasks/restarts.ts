@@ -178,7 +178,8 @@ export const restartTasks: Tasks = {
       3,
       () =>
         scene.sh(
-          `helm uninstall kq --cascade foreground --wait; helm install kq deploy/helm/kq; ${AWAIT_ALL}`,
+          `helm uninstall kq; while [ -n "$(kubectl get pods -o name)" ]; do sleep 1; done
+          helm install kq deploy/helm/kq; ${AWAIT_ALL}`,
         ),
     );
     await scene.check({ mayPause: true });
