@@ -26,7 +26,7 @@ const SOURCES = {
   };`,
   "common.js": `export const common = ["in most commands"];`,
   "counter.ts":
-    `export let count = 0; export function add() { return ++count; } export function error() { return new Error(); }`,
+    `const STEP = 3 - 2; export let count = 0; export function add() { return count += STEP; } export function error() { return new Error(); }`,
   "a.js":
     `import { add, error } from "./counter.ts"; export default () => add(); export const fail = () => error();`,
   "b.js":
@@ -80,6 +80,7 @@ for (const isOneFile of [false, true]) {
       if (modules === null) return;
       ok(program.includes("in most commands") && !program.includes("rare"));
       ok(modules.includes("const add = function"));
+      ok(modules.includes("const STEP = 3 - 2; var count;"));
       strictEqual(await output("remove", "a"), "1");
       for (
         const text of [modules.slice(0, -1), modules.replace("kq:", "kq;")]

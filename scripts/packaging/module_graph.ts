@@ -33,6 +33,7 @@ export const IMPORT_META = "__kqMeta";
 const WRAPPER = /^var [\w$]+ = (__esm|__commonJS)\(\{/;
 const DYNAMIC_IMPORT =
   /^Promise\.resolve\(\)\.then\(\(\) => (\(init_[\w$]+\(\), [\w$]+\)|__toESM\(require_[\w$]+\(\)(, 1)?\))\)$/;
+const NUMBER_ASSIGNMENT = /^([A-Z][A-Z\d_]+) = ((?:\de|[-+*<.\d ])+);$/;
 const HEADING = /^\/\/ (\S+)\n/;
 
 /** The modules of a bundle, in its order. The first is the bundler's own helpers. */
@@ -51,9 +52,12 @@ export function modulesOf(bundle: string): Module[] {
     };
     modules.push(module);
     uses.set(module, new Set());
+    const numbers = hasConstantFunctions(module)
+      ? numberConstantsOf(statements, code)
+      : new Map();
     for (const statement of statements) {
       for (const name of declaredNames(statement)) owners.set(name, module);
-      append(module, statement, code, uses);
+      append(module, statement, code, uses, numbers);
     }
   }
   for (const [{ needs }, names] of uses) {
@@ -101,14 +105,63 @@ function declaredNames(node: AnyNode): string[] {
   return "id" in node && node.id?.type === "Identifier" ? [node.id.name] : [];
 }
 
+/** The statement of a wrapper that gives a constant its value. */
+interface NumberConstant {
+  readonly start: number;
+  readonly end: number;
+  readonly value: string;
+}
+
+/** A wrapper's constants that are plain numbers, by name. Only constants have names in capitals. */
+function numberConstantsOf(
+  statements: readonly AnyNode[],
+  code: string,
+): Map<string, NumberConstant> {
+  let nodes = statements.filter(({ start, end }) =>
+    WRAPPER.test(code.slice(start, end))
+  );
+  while (nodes.length > 0 && nodes[0].type !== "BlockStatement") {
+    nodes = nodes.flatMap(childrenOf);
+  }
+  return new Map(
+    nodes.flatMap(childrenOf).flatMap(({ start, end }) => {
+      const [, name, value] = NUMBER_ASSIGNMENT.exec(code.slice(start, end)) ??
+        [];
+      return name === undefined ? [] : [[name, { start, end, value }]];
+    }),
+  );
+}
+
+/** The bundler turns each constant into a variable, which V8 reads at every use. This undoes that for numbers. */
+function constantEdits(
+  statement: AnyNode,
+  numbers: ReadonlyMap<string, NumberConstant>,
+): Edit[] {
+  const { start, end } = statement;
+  const names = declaredNames(statement);
+  if (names.some((name) => numbers.has(name))) {
+    const declarations = names.map((name) =>
+      numbers.has(name)
+        ? `const ${name} = ${numbers.get(name)!.value};`
+        : `var ${name};`
+    );
+    return [[start, end, declarations.join(" ")]];
+  }
+  return [...numbers.values()].filter((each) =>
+    start <= each.start && each.end <= end
+  )
+    .map((each) => [each.start, each.end, ""]);
+}
+
 /** Adds a statement's code to its module, and its names to `uses`. */
 function append(
   module: Module,
   statement: AnyNode,
   code: string,
   uses: Uses,
+  numbers: ReadonlyMap<string, NumberConstant>,
 ): void {
-  const edits: Edit[] = [];
+  const edits = constantEdits(statement, numbers);
   const visit = (node: AnyNode, names: Set<string>): void => {
     const { start, end } = node;
     if (node.type === "Identifier") {
