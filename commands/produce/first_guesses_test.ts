@@ -26,6 +26,16 @@ Deno.test("input in another tool's form gets a hint", () =>
     }
   }));
 
+Deno.test("settings on standard input get a warning, because they leave no records", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq("topic create t");
+    const { stderr } = await cluster.attempt(
+      "produce t --command-config /dev/stdin",
+      { stdin: "acks=all\n" },
+    );
+    match(stderr, /--command-config reads standard input/);
+  }));
+
 Deno.test("a terminal gets acknowledgements, headers and narrow columns", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.kq("topic create orders");

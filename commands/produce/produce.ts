@@ -212,6 +212,14 @@ export default command({
         "--schema registers the schema, so --dry-run needs --schema-id; kq schema check tests the file",
       );
     }
+    if (
+      flags["command-config"] === "/dev/stdin" && files.length === 0 &&
+      !flags.tombstone
+    ) {
+      context.note(
+        "warning: --command-config reads standard input, so the records cannot come from there; put the settings or the records into a file",
+      );
+    }
     const { config, sources: origins } = await resolveConfig(context, flags);
     if (
       flags["transactional-id"] === undefined && origins.has("transactional.id")

@@ -34,7 +34,8 @@ import {
 
 /** Why a broker does not serve, in each phase of its lifecycle. */
 const OBSTACLES = {
-  connecting: "The broker is waiting for its coordinator.",
+  connecting:
+    "The broker is waiting for its coordinator ensemble or metadata quorum.",
   recovering: "The broker is opening and recovering its logs.",
   joining: "The broker is joining its cluster.",
   applying: "The broker is applying the file of --apply.",

@@ -99,7 +99,9 @@ export abstract class Terminal {
       if (this.terminal.host.disk.stat(path) === null) {
         this.writeFile(path, [...settings, ...extra].join("\n"));
       }
-      words.push(`--command-config=${path}`);
+      if (!line.includes("--command-config")) {
+        words.push(`--command-config=${path}`);
+      }
     } else if (line.startsWith("mirror ")) {
       words.push(
         `--from=east=${this.bootstrap}`,

@@ -161,7 +161,7 @@ spec:
                 - -c
                 - |
                   wget -Y off -qO- 'http://127.0.0.1:9404/readyz?in-sync' 2>/dev/null && exit
-                  printf 'GET /readyz?in-sync HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' | nc 127.0.0.1 9404 | tail -n 1
+                  printf 'GET /readyz?in-sync HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' | nc 127.0.0.1 9404 | tail -n 1 | sed 's/^ready$/The broker has just become ready./'
                   exit 1
             periodSeconds: {{ (.Values.readinessProbe).periodSeconds | default 5 }}
             timeoutSeconds: {{ (.Values.readinessProbe).timeoutSeconds | default 5 }}
