@@ -36,12 +36,16 @@ export interface EpochEnd {
 export class LeaderEpochs {
   #entries: LeaderEpoch[];
   #latestEpoch: number;
+  #latestStartOffset: number;
   /** Counts changes, so that the owner knows when the file is behind. */
   revision = 0;
+  /** The revision that the owner has written to the file; -1 for none. */
+  writtenRevision = -1;
 
   constructor(entries: readonly LeaderEpoch[] = []) {
     this.#entries = [...entries];
     this.#latestEpoch = entries.at(-1)?.epoch ?? NO_EPOCH;
+    this.#latestStartOffset = entries.at(-1)?.startOffset ?? NO_OFFSET;
   }
 
   /** @throws {CorruptFileError} If the file is malformed. */
@@ -76,6 +80,15 @@ export class LeaderEpochs {
     return this.#latestEpoch;
   }
 
+  /** Where the latest epoch starts; -1 if none is known. */
+  get latestStartOffset(): number {
+    return this.#latestStartOffset;
+  }
+
+  get isWritten(): boolean {
+    return this.writtenRevision === this.revision;
+  }
+
   /**
    * Records that an epoch starts at an offset. An epoch that is known, or older than the
    * latest, changes nothing; entries that the new one contradicts (they start at or after
@@ -90,6 +103,7 @@ export class LeaderEpochs {
     this.#entries.length = count;
     this.#entries.push({ epoch, startOffset });
     this.#latestEpoch = epoch;
+    this.#latestStartOffset = startOffset;
     this.revision++;
   }
 
@@ -152,6 +166,7 @@ export class LeaderEpochs {
     if (isSame) return;
     this.#entries = entries;
     this.#latestEpoch = entries.at(-1)?.epoch ?? NO_EPOCH;
+    this.#latestStartOffset = entries.at(-1)?.startOffset ?? NO_OFFSET;
     this.revision++;
   }
 }

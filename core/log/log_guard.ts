@@ -6,8 +6,18 @@ import { CorruptFileError } from "./corrupt_file_error.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";
 import type { LogStorage } from "./log_storage.ts";
 
+/** @throws {KafkaError} KAFKA_STORAGE_ERROR; NOT_LEADER_OR_FOLLOWER if the log is closed or deleted. */
+export function assertUsable(storage: LogStorage, name: string): void {
+  storage.unwritten.check();
+  storage.directory.assertOnline();
+  if (!storage.isDeleted && !storage.isClosed) return;
+  throw new KafkaError(
+    "NOT_LEADER_OR_FOLLOWER",
+    `${name} is no longer on this broker.`,
+  );
+}
+
 export class LogGuard {
-  isClosed = false;
   readonly #name: string;
   readonly #storage: LogStorage;
   readonly #directory: LogDirectoryState;
@@ -18,15 +28,9 @@ export class LogGuard {
     this.#directory = directory;
   }
 
-  /** @throws {KafkaError} KAFKA_STORAGE_ERROR; NOT_LEADER_OR_FOLLOWER if the log is closed or deleted. */
+  /** @throws {KafkaError} As the function `assertUsable`. */
   assertUsable(): void {
-    this.#storage.unwritten.check();
-    this.#directory.assertOnline();
-    if (!this.#storage.isDeleted && !this.isClosed) return;
-    throw new KafkaError(
-      "NOT_LEADER_OR_FOLLOWER",
-      `${this.#name} is no longer on this broker.`,
-    );
+    assertUsable(this.#storage, this.#name);
   }
 
   /** Runs a read of the disk. @throws {KafkaError} KAFKA_STORAGE_ERROR, CORRUPT_MESSAGE. */

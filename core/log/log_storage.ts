@@ -12,7 +12,8 @@ import { LogMaintenance } from "./compaction/maintenance.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { LeaderEpochs } from "./leader_epochs.ts";
 import { finalSync } from "../platform/host/final_sync.ts";
-import { LogAppender } from "./log_appender.ts";
+import type { LogDirectoryState } from "./directories/log_directory_state.ts";
+import { applyBatches, tryWriteEpochs, writeBatches } from "./log_appender.ts";
 import { LogFlusher } from "./log_flusher.ts";
 import type { LogEnvironment, LogIdentity, LogParts } from "./log_parts.ts";
 import { PartitionStateFiles } from "./partition_state_files.ts";
@@ -39,35 +40,37 @@ import { KafkaError } from "../platform/wire/kafka/errors.ts";
 
 /** The files of one log. */
 export class LogStorage {
+  // The fields that each append uses come first, so that they share cache lines.
+  readonly directory: LogDirectoryState;
+  readonly unwritten: UnwrittenAppends;
+  readonly writer: SegmentWriter;
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochs;
   readonly producers: ProducerState;
-  readonly place: Place;
-  readonly stateFiles: PartitionStateFiles;
-  readonly maintenance = new LogMaintenance();
-  readonly unwritten: UnwrittenAppends;
-  readonly swap: SegmentSwap;
-  readonly #environment: LogEnvironment;
-  readonly #snapshots: ProducerSnapshots;
-  readonly #recentStates: RecentStates;
+  readonly recentStates: RecentStates;
   readonly #flusher: LogFlusher;
-  readonly #writer: SegmentWriter;
-  readonly #appender: LogAppender;
-  readonly #removals: SegmentRemovals;
   #endOffset: number;
   /** See `requestFlush`. */
   #flushEndOffset = 0;
   #isDeleted = false;
+  #isAbandoned = false;
+  /** Whether anything was written that a shutdown has to sync. */
+  #wasWritten: boolean;
+
+  readonly place: Place;
+  readonly stateFiles: PartitionStateFiles;
+  readonly maintenance = new LogMaintenance();
+  readonly swap: SegmentSwap;
+  readonly #environment: LogEnvironment;
+  readonly #snapshots: ProducerSnapshots;
+  readonly #removals: SegmentRemovals;
   /** While a truncation is about to be done, no more than this counts as synced. */
   #recoveryPointMax = Infinity;
-  #isAbandoned = false;
   #cleanedOffset: number | null;
   /** Whether earlier segments were removed that a crash may bring back. */
   #mayHoldEarlier: boolean;
   /** Whether the checkpoint must record a lower cleaned offset before records are made durable. */
   #mustSaveCleaned = false;
-  /** Whether anything was written that a shutdown has to sync. */
-  #wasWritten: boolean;
   /** Whether a last flush is to sync the leader epochs. */
   #flushesEpochs = true;
 
@@ -78,14 +81,15 @@ export class LogStorage {
   ) {
     const { host, directory } = environment;
     this.#environment = environment;
+    this.directory = directory;
     this.place = identity.place;
     this.segments = parts.segments;
     this.epochs = parts.epochs;
     this.producers = parts.producers;
     this.#snapshots = parts.snapshots;
-    this.#recentStates = parts.recentStates;
+    this.recentStates = parts.recentStates;
     this.#endOffset = parts.logEndOffset;
-    if (this.producers.count > 0) this.#recentStates.save(this.#endOffset);
+    if (this.producers.count > 0) this.recentStates.save(this.#endOffset);
     this.#cleanedOffset = parts.cleanedOffset ?? null;
     this.#wasWritten = parts.segments.all().some((segment) => segment.isDirty);
     this.unwritten = new UnwrittenAppends(
@@ -139,7 +143,7 @@ export class LogStorage {
       },
     });
     this.#mayHoldEarlier = parts.isStartSaved === true;
-    this.#writer = new SegmentWriter(environment, {
+    this.writer = new SegmentWriter(environment, {
       place: this.place,
       segments: this.segments,
       config: identity.config,
@@ -149,21 +153,11 @@ export class LogStorage {
           mayDefer: isExpired,
           isServing: true,
         });
-        this.#recentStates.save(baseOffset);
+        this.recentStates.save(baseOffset);
       },
       afterRoll: () => {
         this.flush().catch(() => {});
       },
-    });
-    this.#appender = new LogAppender({
-      directory,
-      segments: this.segments,
-      epochs: this.epochs,
-      producers: this.producers,
-      recentStates: this.#recentStates,
-      writer: this.#writer,
-      stateFiles: this.stateFiles,
-      unwritten: this.unwritten,
     });
     this.swap = new SegmentSwap(environment, this, {
       removals: this.#removals,
@@ -174,11 +168,11 @@ export class LogStorage {
   }
 
   get config(): TopicConfig {
-    return this.#writer.config;
+    return this.writer.config;
   }
 
   set config(config: TopicConfig) {
-    this.#writer.config = config;
+    this.writer.config = config;
     const isUnflushed = this.#endOffset > this.#flusher.recoveryPoint;
     if (isUnflushed && !this.#isDeleted && !this.#isAbandoned) {
       this.flushAsConfigured()?.catch(() => {});
@@ -220,6 +214,10 @@ export class LogStorage {
     return this.#isDeleted;
   }
 
+  get isClosed(): boolean {
+    return this.#isAbandoned;
+  }
+
   /** Whether a start may find segments before the first one. */
   get mayHoldEarlier(): boolean {
     return this.#mayHoldEarlier || this.#removals.leaving.length > 0;
@@ -242,9 +240,7 @@ export class LogStorage {
 
   /** Records which topic the folder belongs to. @param topicId Base64url. */
   setTopicId(topicId: string): void {
-    this.#environment.directory.guard(() =>
-      this.stateFiles.setTopicId(topicId)
-    );
+    this.directory.guard(() => this.stateFiles.setTopicId(topicId));
     // Losing an empty log in a crash loses no data.
     if (this.#endOffset > 0) this.#wasWritten = true;
   }
@@ -265,10 +261,10 @@ export class LogStorage {
     const logEndOffset = this.#endOffset;
     const { lastOffset } = batches[batches.length - 1];
     assert(lastOffset >= logEndOffset, "An append advances the log end offset");
-    this.#appender.write(bytes, batches, { logEndOffset, nowMs, isDeferred });
+    writeBatches(this, bytes, batches, { logEndOffset, nowMs, isDeferred });
     this.#wasWritten = true;
     this.#endOffset = lastOffset + 1;
-    this.#appender.updateState(batches, bytes.length);
+    applyBatches(this, batches, bytes.length);
   }
 
   /** Rolls back appends that could not be written. */
@@ -280,14 +276,14 @@ export class LogStorage {
     this.#endOffset = offset;
     this.#flusher.truncated(offset);
     this.epochs.truncateEnd(offset);
-    this.#tryWriteEpochs();
+    tryWriteEpochs(this);
     this.#truncateProducers();
   }
 
   /** Rebuilds the producer state after the log end offset has moved back. */
   #truncateProducers(): void {
     const endOffset = this.#endOffset;
-    const recent = this.#recentStates.truncate(endOffset);
+    const recent = this.recentStates.truncate(endOffset);
     replayProducers(this.producers, this.#snapshots, this.segments, {
       endOffset,
       recent,
@@ -360,14 +356,14 @@ export class LogStorage {
   truncateTo(offset: number): void {
     this.unwritten.pin();
     this.maintenance.abort();
-    this.#environment.directory.guardWhole(() => {
+    this.directory.guardWhole(() => {
       const index = this.segments.floorIndex(offset);
       assert(index >= 0, "A truncation keeps the first segment");
       const later = this.segments.removeFrom(index + 1);
       for (const segment of later) segment.remove();
       this.#endOffset = this.segments.active.truncate(offset);
       this.epochs.truncateEnd(this.#endOffset);
-      this.#tryWriteEpochs();
+      tryWriteEpochs(this);
       this.#flusher.truncated(this.#endOffset);
       this.#flusher.requireFlush();
       this.#recoveryPointMax = Infinity;
@@ -390,21 +386,21 @@ export class LogStorage {
   ): void {
     this.unwritten.pin();
     this.maintenance.abort();
-    this.#environment.directory.guardWhole(() => {
+    this.directory.guardWhole(() => {
       for (const segment of this.segments.removeFrom(0)) segment.remove();
-      this.segments.push(this.#writer.create(offset));
+      this.segments.push(this.writer.create(offset));
       if (offset < this.#endOffset) this.#flusher.requireFlush();
       this.#endOffset = offset;
       this.epochs.clear();
-      this.#tryWriteEpochs();
-      this.#recentStates.truncate(-1);
+      tryWriteEpochs(this);
+      this.recentStates.truncate(-1);
       if (producers === undefined) {
         this.#snapshots.removeAbove(-1);
         this.producers.load([]);
       } else {
         this.#keepSnapshotsOfSegments();
         this.producers.restore(producers, 0);
-        this.#recentStates.save(offset);
+        this.recentStates.save(offset);
       }
       this.#lowerCleaned(offset);
       this.#flusher.truncated(offset);
@@ -415,7 +411,7 @@ export class LogStorage {
 
   /** Frees the memory of producers that have just expired. */
   releaseExpiredProducers(): void {
-    this.#recentStates.releaseExpired(this.#endOffset);
+    this.recentStates.releaseExpired(this.#endOffset);
   }
 
   /** The state of the producers before an offset. */
@@ -450,7 +446,7 @@ export class LogStorage {
 
   /** Undoes `saveProducers`. */
   dropProducersAhead(): void {
-    this.#environment.directory.guardWhole(() =>
+    this.directory.guardWhole(() =>
       this.#snapshots.removeAbove(this.#endOffset)
     );
   }
@@ -462,7 +458,7 @@ export class LogStorage {
    */
   skipTo(offset: number): void {
     assert(offset >= this.#endOffset, "A log skips only forward");
-    this.#environment.directory.guard(() => this.#writer.roll(offset));
+    this.directory.guard(() => this.writer.roll(offset));
     this.#endOffset = offset;
   }
 
@@ -472,7 +468,7 @@ export class LogStorage {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   roll(): void {
-    this.#environment.directory.guard(() => this.#writer.roll(this.#endOffset));
+    this.directory.guard(() => this.writer.roll(this.#endOffset));
   }
 
   /**
@@ -482,8 +478,8 @@ export class LogStorage {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed, or cannot create empty files.
    */
   rollExpired(): void {
-    this.#environment.directory.guard(() =>
-      this.#writer.roll(this.#endOffset, { isExpired: true })
+    this.directory.guard(() =>
+      this.writer.roll(this.#endOffset, { isExpired: true })
     );
   }
 
@@ -581,10 +577,6 @@ export class LogStorage {
       this.#mustSaveCleaned = true;
       throw error;
     }
-  }
-
-  #tryWriteEpochs(): void {
-    this.#environment.directory.tryWrite(() => this.stateFiles.writeEpochs());
   }
 }
 

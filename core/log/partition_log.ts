@@ -20,7 +20,7 @@ import type { LogMaintenance } from "./compaction/maintenance.ts";
 import { batchBaseOffset } from "../platform/record/batch_header.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { BATCH_PREFIX_BYTES } from "./segment/batch_summary.ts";
-import { LogGuard } from "./log_guard.ts";
+import { assertUsable, LogGuard } from "./log_guard.ts";
 import type { TransactionEnd } from "./producers/check_producer.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { EpochEnd, LeaderEpochs } from "./leader_epochs.ts";
@@ -267,7 +267,7 @@ export class PartitionLog {
 
   /** Whether it is online, and neither closed nor deleted. */
   get isOpen(): boolean {
-    return this.isOnline && !this.#storage.isDeleted && !this.#guard.isClosed;
+    return this.isOnline && !this.#storage.isDeleted && !this.#storage.isClosed;
   }
 
   /** The log directory that holds it. */
@@ -309,7 +309,7 @@ export class PartitionLog {
 
   /** Continues at an offset beyond the log end offset: the records in between no longer exist. */
   skipTo(offset: number): void {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     this.#storage.skipTo(offset);
   }
 
@@ -331,7 +331,7 @@ export class PartitionLog {
    * or is too full for clients' records, and then nothing was appended.
    */
   append(bytes: Uint8Array, options: AppendOptions): AppendResult {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     if (this.remote.isRestarting) {
       throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
     }
@@ -417,7 +417,7 @@ export class PartitionLog {
     end: TransactionEnd,
     options: Pick<AppendOptions, "leaderEpoch" | "nowMs" | "mayDefer">,
   ): AppendResult {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     if (!this.producers.needsMarker(end)) {
       return {
         ...nothingAppended(this.logEndOffset, this.earliestOffset),
@@ -439,7 +439,7 @@ export class PartitionLog {
    * CORRUPT_MESSAGE if the log is corrupt there, KAFKA_STORAGE_ERROR if the disk failed.
    */
   read(offset: number, options: ReadOptions): LogRead {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     if (offset < this.#logStartOffset || offset > this.logEndOffset) {
       throw new KafkaError(
         "OFFSET_OUT_OF_RANGE",
@@ -503,7 +503,7 @@ export class PartitionLog {
    * @throws {KafkaError} OFFSET_OUT_OF_RANGE above the high watermark.
    */
   deleteRecordsBefore(offset: number): number {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     if (offset > this.#highWatermark) {
       throw new KafkaError(
         "OFFSET_OUT_OF_RANGE",
@@ -545,7 +545,7 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   deleteOldSegments(nowMs: number): DeletedSegments[] {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     return this.#guard.onDisk(() =>
       deleteOldSegments(
         this,
@@ -579,10 +579,10 @@ export class PartitionLog {
   }
 
   async #truncate(offset: number, isWanted: () => boolean): Promise<void> {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     if (offset < this.recoveryPoint) {
       await this.#storage.lowerRecoveryPoint(offset);
-      this.#guard.assertUsable();
+      assertUsable(this.#storage, this.name);
       if (!isWanted()) {
         this.#storage.restoreRecoveryPoint();
         return;
@@ -598,7 +598,7 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   truncateTo(offset: number): void {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     if (offset >= this.logEndOffset) {
       // A leader that wrote nothing still leaves an epoch.
       this.leaderEpochs.truncateEnd(this.logEndOffset);
@@ -620,7 +620,7 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   truncateFullyTo(offset: number): void {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     this.#storage.restartAt(offset);
     this.integrity.truncated();
     this.remote.forget();
@@ -635,7 +635,7 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   roll(): void {
-    this.#guard.assertUsable();
+    assertUsable(this.#storage, this.name);
     this.#storage.roll();
   }
 
@@ -646,7 +646,7 @@ export class PartitionLog {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   async close(): Promise<void> {
-    if (this.#guard.isClosed) return;
+    if (this.#storage.isClosed) return;
     if (this.#environment.directory.isOnline) await this.#storage.finish();
     this.integrity.compactionEnded();
     this.abandon();
@@ -654,7 +654,6 @@ export class PartitionLog {
 
   /** Releases all handles and timers, and writes nothing: the log counts as crashed. */
   abandon(): void {
-    this.#guard.isClosed = true;
     this.#storage.abandon();
   }
 

@@ -47,7 +47,6 @@ export class PartitionStateFiles {
   #isFolderSynced: boolean;
   /** What is in the file. */
   #written: readonly LeaderEpoch[] | null;
-  #writtenRevision = NO_REVISION;
   #syncedRevision = NO_REVISION;
 
   /** @param syncParent Makes the folder's own name survive a crash. */
@@ -66,8 +65,8 @@ export class PartitionStateFiles {
     this.#isFolderSynced = !state.isNew;
     this.#written = state.savedEpochs;
     if (!this.#isWritten()) return;
-    this.#writtenRevision = state.epochs.revision;
-    if (state.areEpochsSynced) this.#syncedRevision = this.#writtenRevision;
+    state.epochs.writtenRevision = state.epochs.revision;
+    if (state.areEpochsSynced) this.#syncedRevision = state.epochs.revision;
   }
 
   get topicId(): string | null {
@@ -92,7 +91,7 @@ export class PartitionStateFiles {
   /** Writes the epochs, if the file is out of date. */
   writeEpochs(): void {
     const { revision, entries } = this.#epochs;
-    if (this.#writtenRevision === revision) return;
+    if (this.#epochs.isWritten) return;
     if (!this.#isWritten()) {
       replaceFileUnsynced(
         this.#disk,
@@ -101,7 +100,7 @@ export class PartitionStateFiles {
       );
       this.#written = [...entries];
     }
-    this.#writtenRevision = revision;
+    this.#epochs.writtenRevision = revision;
   }
 
   /**

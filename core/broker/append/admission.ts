@@ -112,14 +112,10 @@ export class Admission {
     authorizer: Authorizer | null,
   ): Promise<Reviews> | null {
     for (const { name, partitionData } of topics) {
-      for (const { index } of partitionData) {
-        const config = this.#partitions.find(name, index)?.log?.config;
-        if (config === undefined) continue;
-        for (const { review } of this.#checks) {
-          if (review?.appliesTo(config)) {
-            return this.#review(topics, authorizer);
-          }
-        }
+      const config = this.#partitions.configOf(name, partitionData);
+      if (config === undefined) continue;
+      for (const { review } of this.#checks) {
+        if (review?.appliesTo(config)) return this.#review(topics, authorizer);
       }
     }
     return null;

@@ -88,7 +88,7 @@ export function inspectRequest(
     .then(() => inspections);
 }
 
-/** The only cost for most uncompressed requests. Only large ones look up their topics. */
+/** The only cost for most uncompressed requests. */
 function isCheap(
   { topicData }: ProduceRequest,
   { broker: { partitions } }: HandlerContext<Uses>,
@@ -96,17 +96,11 @@ function isCheap(
 ): boolean {
   let totalUs = 0;
   for (const { name, partitionData } of topicData) {
-    for (const { index, records } of partitionData) {
+    const config = partitions.configOf(name, partitionData);
+    const mayRebuild = config?.["compression.type"] !== "producer";
+    for (const { records } of partitionData) {
       if (records === null) continue;
-      let costUs = costUsMax(records, true);
-      if (totalUs + costUs * partitionData.length >= costUsMin) {
-        const config = partitions.find(name, index)?.log?.config;
-        costUs = costUsMax(
-          records,
-          config?.["compression.type"] !== "producer",
-        );
-      }
-      totalUs += costUs;
+      totalUs += costUsMax(records, mayRebuild);
       if (totalUs >= costUsMin) return false;
     }
   }

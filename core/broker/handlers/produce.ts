@@ -369,6 +369,8 @@ interface AppendOptions extends Checks, AppendSource {
   readonly onNewProducer: (producerId: number) => void;
   /** Transactional records must belong to an open transaction. */
   readonly verification: null;
+  /** The last topic that was recorded for the connection. */
+  notedTopic: string | null;
 }
 
 function appendOptions(
@@ -394,6 +396,7 @@ function appendOptions(
       context.connection.noteNewProducer?.();
     },
     verification: null,
+    notedTopic: null,
   };
 }
 
@@ -428,7 +431,10 @@ function appendOne(
         connection.holdUntil(appended.durable);
       }
     }
-    options.context.connection.noteProduced?.(topic, records ?? NO_RECORDS);
+    if (topic !== options.notedTopic) {
+      options.notedTopic = topic;
+      options.context.connection.noteProduced?.(topic, records ?? NO_RECORDS);
+    }
     countAppended(broker.metrics, topic, records ?? NO_RECORDS, appended);
     return { kind: "appended", partition, appended };
   } catch (error) {

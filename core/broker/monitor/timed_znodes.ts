@@ -28,13 +28,7 @@ export function timedZnodes(
   };
   const write = <T>(kind: Operation["kind"], path: string, call: Promise<T>) =>
     timed(writes.track(call, [{ kind, path }]));
-  return {
-    get sessionId() {
-      return znodes.sessionId;
-    },
-    get livesUntilMs() {
-      return znodes.livesUntilMs;
-    },
+  const calls: Omit<ZnodeClient, keyof SessionView> = {
     create: (...given) => write("create", given[0], znodes.create(...given)),
     get: (...given) => timed(znodes.get(...given)),
     exists: (...given) => timed(znodes.exists(...given)),
@@ -46,6 +40,24 @@ export function timedZnodes(
     checkReconnects: (check) => znodes.checkReconnects?.(check),
     close: () => znodes.close(),
   };
+  return Object.assign(new SessionView(znodes), calls);
+}
+
+/** Each append and read asks for these, and V8 does not inline the getters of an object literal. */
+class SessionView {
+  readonly #znodes: ZnodeClient;
+
+  constructor(znodes: ZnodeClient) {
+    this.#znodes = znodes;
+  }
+
+  get sessionId(): ZnodeClient["sessionId"] {
+    return this.#znodes.sessionId;
+  }
+
+  get livesUntilMs(): number {
+    return this.#znodes.livesUntilMs;
+  }
 }
 
 function countStates(znodes: ZnodeClient, metrics: SessionMetrics): void {

@@ -83,13 +83,17 @@ export class ProducerState {
   #unreplicated: { firstOffset: number; lastOffset: number }[] = [];
   /** A replay finds transactions that ended below it. */
   #highWatermark = 0;
-  readonly #verifications: Verifications;
-  readonly #held = new Set<number>();
+  /** Both are `null` until a transaction needs them, which spares other appends the lookups. */
+  #usedVerifications: Verifications | null = null;
+  #held: Set<number> | null = null;
 
   /** @param name The partition, for messages. */
   constructor(name: string) {
     this.#name = name;
-    this.#verifications = new Verifications(name);
+  }
+
+  get #verifications(): Verifications {
+    return this.#usedVerifications ??= new Verifications(this.#name);
   }
 
   get count(): number {
@@ -161,7 +165,7 @@ export class ProducerState {
     this.#unreplicated = this.#unreplicated.filter(({ lastOffset }) =>
       lastOffset < offset
     );
-    this.#verifications.clear();
+    this.#usedVerifications?.clear();
   }
 
   /** Resets the state to all of another state, of which a snapshot keeps only a part. */
@@ -243,7 +247,7 @@ export class ProducerState {
   apply(batch: ProducerBatch): CompletedTransaction | null {
     const { producerId, marker } = batch;
     const entry = this.#entries.edit(producerId, marker === null ? 1 : 0);
-    this.#verifications.end(producerId);
+    this.#usedVerifications?.end(producerId);
     if (marker !== null) return this.#end(entry, batch, marker);
     entry.addBatch(batch);
     if (batch.isTransactional) {
@@ -341,7 +345,7 @@ export class ProducerState {
     expirationMs: number,
     fromId: number = 0,
   ): number | null {
-    if (fromId === 0) this.#verifications.expire(nowMs, expirationMs);
+    if (fromId === 0) this.#usedVerifications?.expire(nowMs, expirationMs);
     return this.#entries.removeSome(
       fromId,
       (entry) =>
@@ -371,19 +375,19 @@ export class ProducerState {
 
   /** Rejects a producer's batches and markers with a retriable error, until `release`. */
   hold(producerId: number): void {
-    this.#held.add(producerId);
+    (this.#held ??= new Set()).add(producerId);
   }
 
   isHeld(producerId: number): boolean {
-    return this.#held.has(producerId);
+    return this.#held?.has(producerId) ?? false;
   }
 
   release(producerId: number): void {
-    this.#held.delete(producerId);
+    this.#held?.delete(producerId);
   }
 
   #checkNotHeld(producerId: number): void {
-    if (this.#held.size === 0 || !this.#held.has(producerId)) return;
+    if (!this.#held?.has(producerId)) return;
     throw new KafkaError(
       "NOT_ENOUGH_REPLICAS",
       `The open transaction of producer ${producerId} in ${this.#name} is being reconciled with its coordinator.`,

@@ -44,6 +44,9 @@ export class RecentStates {
     highWatermark: number = this.#producers.highWatermark,
   ): void {
     this.#appendedBytes += sizeBytes;
+    if (this.#appendedBytes < Math.min(INTERVAL_BYTES, segmentBytes / 4)) {
+      return;
+    }
     const intervalBytes = Math.min(
       INTERVAL_BYTES + INTERVAL_BYTES_PER_PRODUCER * this.#producers.count,
       INTERVAL_BYTES_MAX,

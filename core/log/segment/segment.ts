@@ -107,7 +107,9 @@ export class Segment {
   #bytesSinceEntry = 0;
   /** A `segment.index.bytes` under which both indexes have space; -1 after a new entry. */
   #sufficientIndexBytes = -1;
-  #largest: TimeEntry | null = null;
+  /** The two parts of `largestTimestamp`. The offset is `null` while they are not known. */
+  #largestMs: Int64 = NO_TIMESTAMP;
+  #largestOffset: number | null = null;
   #firstTimestampMs: Int64 | null = null;
   #isFinished = false;
   /** Whether the indexes were found to be wrong and were rebuilt: any further error is in the log. */
@@ -157,7 +159,7 @@ export class Segment {
       segment.remove();
       throw error;
     }
-    segment.#largest = segment.#noTimestamp;
+    segment.#setLargest(segment.#noTimestamp);
     segment.isNew = true;
     return segment;
   }
@@ -189,12 +191,13 @@ export class Segment {
    * if there is none.
    */
   get largestTimestamp(): TimeEntry {
-    return this.#largest ??= this.#findLargestTimestamp();
+    this.#loadLargest();
+    return { timestampMs: this.#largestMs, offset: this.#largestOffset! };
   }
 
   /** Whether `largestTimestamp` needs no read. */
   get isLargestTimestampKnown(): boolean {
-    return this.#largest !== null;
+    return this.#largestOffset !== null;
   }
 
   /** The bytes of the offset index file that a lookup may read. Does not open the index. */
@@ -276,19 +279,16 @@ export class Segment {
     config: SegmentConfig,
   ): void {
     if (position === 0) this.#firstTimestampMs = batch.maxTimestampMs;
-    const largest = this.largestTimestamp;
-    if (batch.maxTimestampMs > largest.timestampMs) {
-      this.#largest = {
-        timestampMs: batch.maxTimestampMs,
-        offset: batch.lastOffset,
-      };
+    this.#loadLargest();
+    if (batch.maxTimestampMs > this.#largestMs) {
+      this.#largestMs = batch.maxTimestampMs;
+      this.#largestOffset = batch.lastOffset;
     }
     if (this.#bytesSinceEntry > config["index.interval.bytes"]) {
       this.#sufficientIndexBytes = -1;
       this.#preallocate(config);
       this.offsetIndex.append(batch.lastOffset, position);
-      const { timestampMs, offset } = this.#largest!;
-      this.timeIndex.maybeAppend(timestampMs, offset);
+      this.timeIndex.maybeAppend(this.#largestMs, this.#largestOffset!);
       this.#bytesSinceEntry = 0;
     }
     this.#bytesSinceEntry += batch.sizeBytes;
@@ -429,7 +429,7 @@ export class Segment {
     this.#bytesSinceEntry = 0;
     this.isDirty = true;
     // Finding it again may take a scan of the whole segment.
-    if ((this.#largest?.offset ?? -1) >= offset) this.#largest = null;
+    if ((this.#largestOffset ?? -1) >= offset) this.#largestOffset = null;
     if (position === 0) this.#firstTimestampMs = null;
   }
 
@@ -441,7 +441,7 @@ export class Segment {
     );
     this.#timeIndex = TimeIndex.inPlaceOf(this.timeFile, this.baseOffset);
     this.#bytesSinceEntry = 0;
-    this.#largest = this.#noTimestamp;
+    this.#setLargest(this.#noTimestamp);
   }
 
   /** Ends appending: the indexes get their last entry and their final size. */
@@ -579,6 +579,17 @@ export class Segment {
     return true;
   }
 
+  #setLargest({ timestampMs, offset }: TimeEntry): void {
+    this.#largestMs = timestampMs;
+    this.#largestOffset = offset;
+  }
+
+  #loadLargest(): void {
+    if (!this.isLargestTimestampKnown) {
+      this.#setLargest(this.#findLargestTimestamp());
+    }
+  }
+
   #findLargestTimestamp(): TimeEntry {
     let largest = this.timeIndex.last ?? this.#noTimestamp;
     let isConfirmed = this.timeIndex.count === 0;
@@ -594,7 +605,7 @@ export class Segment {
     }
     // Retention relies on this timestamp, and the index has no checksum.
     return !isConfirmed && scan.fault === null && this.#rebuildIndexesOnce()
-      ? this.#largest!
+      ? this.largestTimestamp
       : largest;
   }
 }

@@ -96,12 +96,16 @@ export class QueuedFile implements File {
   }
 
   #queue(kind: "write" | "append", source: Uint8Array, position: number): void {
-    if (this.#isDirect()) return this.#opened()!.writeAt(source, position);
     const { writer } = this.#context;
-    if (writer.directWrites?.begin(source.length) && writer.isIdle) {
+    this.#assertWritable();
+    if (
+      writer.thread !== null && writer.directWrites?.begin(source.length) &&
+      writer.isIdle
+    ) {
       this.#opened()!.writeAt(source, position);
       return writer.directWrites.end();
     }
+    if (this.#isDirect()) return this.#opened()!.writeAt(source, position);
     for (let at = 0; at < source.length; at += WRITE_MAX_BYTES) {
       writer.queue(this.#write(kind, source, position, at));
     }
@@ -153,14 +157,7 @@ export class QueuedFile implements File {
   /** Whether a change bypasses the thread. @throws {HostError} If none is allowed. */
   #isDirect(): boolean {
     const { writer } = this.#context;
-    this.#assertOpen();
-    writer.assertIntact();
-    if (!this.#isWritable) {
-      throw new HostError(
-        "permission",
-        `Cannot write "${this.path}": it was opened for reading`,
-      );
-    }
+    this.#assertWritable();
     // The thread cannot open a file that has no name any more.
     return writer.thread === null ||
       (this.#thread !== writer.thread && this.#node.path === null);
@@ -213,6 +210,16 @@ export class QueuedFile implements File {
     const { disk, view } = this.#context;
     const mode = this.#isWritable ? "write" : "read";
     return this.#local = view.reach("open", path, (at) => disk.open(at, mode));
+  }
+
+  #assertWritable(): void {
+    this.#assertOpen();
+    this.#context.writer.assertIntact();
+    if (this.#isWritable) return;
+    throw new HostError(
+      "permission",
+      `Cannot write "${this.path}": it was opened for reading`,
+    );
   }
 
   #assertOpen(): void {

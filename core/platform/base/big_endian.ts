@@ -22,7 +22,10 @@ export function readUint32(bytes: Uint8Array, position: number): number {
 }
 
 export function readInt64(bytes: Uint8Array, position: number): number {
-  return readInt32(bytes, position) * TWO_32 + readUint32(bytes, position + 4);
+  const high = readInt32(bytes, position);
+  const low = readInt32(bytes, position + 4);
+  // V8 keeps the product as a double even if it is small, and boxes it in each field that holds it.
+  return high === low >> 31 ? low : high * TWO_32 + (low >>> 0);
 }
 
 /** Reads with full precision. */

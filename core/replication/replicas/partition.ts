@@ -118,7 +118,8 @@ export class Partition {
   readonly #assertReady: LeaderCheck | undefined;
   readonly #context: LeaderContext;
   #leadership!: Leadership;
-  /** Both follow from `#leadership`, and every append and read needs them. */
+  /** These three follow from `#leadership`, and every append and read needs them. */
+  #leaderEpoch = -1;
   #isLeader = false;
   #hasFollowers = false;
   #log: PartitionLog | null = null;
@@ -342,13 +343,13 @@ export class Partition {
    * Whether another broker may have become leader without this one knowing. Any such
    * broker is in the ISR and no longer fetches from this one.
    */
-  mayBeReplaced({ config }: PartitionLog): boolean {
+  mayBeReplaced(log: PartitionLog): boolean {
     const { isCutOff, isFollowing } = this.#context;
     if (!isCutOff()) return false;
     const isr = new Set(this.#leadership.isr)
       .union(new Set(this.#leaderState?.proposed));
     isr.delete(this.#brokerId);
-    return isr.size === 0 || config["unclean.leader.election.enable"] ||
+    return isr.size === 0 || log.config["unclean.leader.election.enable"] ||
       ![...isr].every((id) => isFollowing(this, id));
   }
 
@@ -358,7 +359,7 @@ export class Partition {
    * @throws {KafkaError} As `leaderLog`.
    */
   replicaLog(currentLeaderEpoch: number): PartitionLog {
-    const { leaderEpoch } = this.#leadership;
+    const leaderEpoch = this.#leaderEpoch;
     // Checked first: whichever broker leads now, this broker's replica is offline.
     if (this.#log === null && this.isReplica) {
       throw KafkaError.withoutStack(
@@ -419,7 +420,7 @@ export class Partition {
     return this.#appended(
       log,
       log.append(bytes, {
-        leaderEpoch: this.#leadership.leaderEpoch,
+        leaderEpoch: this.#leaderEpoch,
         nowMs: options.nowMs,
         origin,
         produceVersion: options.produceVersion,
@@ -497,13 +498,14 @@ export class Partition {
 
   /** A partition cannot require more replicas than it has; adding replicas do not count yet. */
   #minIsr(log: PartitionLog): number {
-    const { replicas, adding = [] } = this.#leadership;
-    const count = replicas.length - adding.length;
+    const { replicas, adding } = this.#leadership;
+    const count = replicas.length - (adding?.length ?? 0);
     return Math.min(log.config["min.insync.replicas"], count);
   }
 
   #setLeadership(leadership: Leadership): void {
     this.#leadership = leadership;
+    this.#leaderEpoch = leadership.leaderEpoch;
     this.#isLeader = leadership.leaderId === this.#brokerId;
     this.#hasFollowers = leadership.replicas.length > 1;
   }

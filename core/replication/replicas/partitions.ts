@@ -1,6 +1,7 @@
 // The partitions of the cluster that this broker knows, by topic name and id.
 
 import type { ClusterImage, TopicImage } from "../metadata/cluster_image.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LeaderCheck, Partition } from "./partition.ts";
 
@@ -8,7 +9,8 @@ import type { LeaderCheck, Partition } from "./partition.ts";
 interface TopicPartitions {
   readonly name: string;
   readonly id: string;
-  readonly partitions: Map<number, Partition>;
+  readonly partitions: (Partition | undefined)[];
+  count: number;
 }
 
 export class Partitions {
@@ -32,29 +34,41 @@ export class Partitions {
 
   /** How many partitions of a topic there are. */
   countOf(topicId: string): number {
-    return this.#byId.get(topicId)?.partitions.size ?? 0;
+    return this.#byId.get(topicId)?.count ?? 0;
   }
 
   /** How many partitions there are, of all topics. */
   get size(): number {
     let count = 0;
-    for (const topic of this.#byName.values()) count += topic.partitions.size;
+    for (const topic of this.#byName.values()) count += topic.count;
     return count;
   }
 
   /** The current partitions. */
   [Symbol.iterator](): IterableIterator<Partition> {
     this.#all ??= [...this.#byName.values()]
-      .flatMap(({ partitions }) => [...partitions.values()]);
+      .flatMap(partitionsOf);
     return this.#all.values();
   }
 
   find(topic: string, partition: number): Partition | undefined {
-    return this.#byName.get(topic)?.partitions.get(partition);
+    return this.#byName.get(topic)?.partitions[partition];
+  }
+
+  /** A topic's config, which all its logs share; `undefined` if this broker has a log of none of these partitions. */
+  configOf(
+    topic: string,
+    among: readonly { readonly index: number }[],
+  ): TopicConfig | undefined {
+    for (const { index } of among) {
+      const log = this.find(topic, index)?.log;
+      if (log) return log.config;
+    }
+    return undefined;
   }
 
   findById(topicId: string, partition: number): Partition | undefined {
-    return this.#byId.get(topicId)?.partitions.get(partition);
+    return this.#byId.get(topicId)?.partitions[partition];
   }
 
   /**
@@ -72,7 +86,7 @@ export class Partitions {
    */
   getById(topicId: string, partition: number): Partition {
     const topic = this.#byId.get(topicId);
-    const found = topic?.partitions.get(partition);
+    const found = topic?.partitions[partition];
     if (found !== undefined) return found;
     this.#checkNotPending(this.#image().topicsById.get(topicId), partition);
     if (topic !== undefined) throw unknownPartition(topic.name, partition);
@@ -99,12 +113,14 @@ export class Partitions {
       topic = {
         name: partition.topic,
         id: partition.topicId,
-        partitions: new Map(),
+        partitions: [],
+        count: 0,
       };
       this.#byName.set(topic.name, topic);
       this.#byId.set(topic.id, topic);
     }
-    topic.partitions.set(partition.partition, partition);
+    if (topic.partitions[partition.partition] === undefined) topic.count += 1;
+    topic.partitions[partition.partition] = partition;
     this.#all = null;
   }
 
@@ -124,8 +140,12 @@ export class Partitions {
     this.#byName.delete(name);
     this.#byId.delete(topic.id);
     this.#all = null;
-    return [...topic.partitions.values()];
+    return partitionsOf(topic);
   }
+}
+
+function partitionsOf({ partitions }: TopicPartitions): Partition[] {
+  return partitions.filter((each) => each !== undefined);
 }
 
 function unknownPartition(topic: string, partition: number): KafkaError {

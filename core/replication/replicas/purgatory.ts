@@ -61,13 +61,11 @@ export class WaitList {
   wakeSoon(): void {
     if (this.#isWakeDue || this.size === 0) return;
     this.#isWakeDue = true;
-    void RESOLVED.then(this.#wakeNow);
+    void RESOLVED.then(() => {
+      this.#isWakeDue = false;
+      this.wake();
+    });
   }
-
-  readonly #wakeNow = (): void => {
-    this.#isWakeDue = false;
-    this.wake();
-  };
 }
 
 /** One waiter with what it waits for. */

@@ -25,6 +25,7 @@ export interface ThreadContext {
 
 const BLOCK_BYTES = 256 * KIB;
 const SMALL_BYTES = BLOCK_BYTES / 4;
+const RESOLVED = Promise.resolve();
 const FREE_BLOCKS_MAX = 16;
 const freeBlocks: Uint8Array<ArrayBuffer>[] = [];
 /** The memory of the writes in flight of all sockets of this thread. */
@@ -95,7 +96,7 @@ export class SendQueue {
     this.#items.push(item);
     if (!this.#isIdle) return;
     this.#isIdle = false;
-    queueMicrotask(this.#send); // The next messages may belong in the same block.
+    void RESOLVED.then(this.#send); // The next messages may belong in the same block.
   }
 
   readonly #send = (): void => {
