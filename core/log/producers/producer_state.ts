@@ -387,7 +387,7 @@ export class ProducerState {
   }
 
   #checkNotHeld(producerId: number): void {
-    if (!this.#held?.has(producerId)) return;
+    if (!this.isHeld(producerId)) return;
     throw new KafkaError(
       "NOT_ENOUGH_REPLICAS",
       `The open transaction of producer ${producerId} in ${this.#name} is being reconciled with its coordinator.`,

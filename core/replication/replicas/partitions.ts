@@ -55,7 +55,10 @@ export class Partitions {
     return this.#byName.get(topic)?.partitions[partition];
   }
 
-  /** A topic's config, which all its logs share; `undefined` if this broker has a log of none of these partitions. */
+  /**
+   * A topic's config, which all its logs share, except for a delayed retention change.
+   * `undefined` if this broker has a log of none of these partitions.
+   */
   configOf(
     topic: string,
     among: readonly { readonly index: number }[],
