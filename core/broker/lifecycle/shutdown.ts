@@ -91,6 +91,7 @@ async function runControlledShutdown(
   { broker, services }: Serving,
 ): Promise<void> {
   const { config } = instance.configuration;
+  services.replication.beginShutdown();
   await controlledShutdown({
     clock: instance.options.host.clock,
     cluster: broker.cluster,
