@@ -92,10 +92,7 @@ jobs:
       - run: sudo apt-get update
       - run: .ci/nightly --no-skip docker
       - uses: mamba-org/setup-micromamba@v2
-        with:
-          environment-name: kubernetes
-          create-args: -c conda-forge kubernetes-helm kubernetes-client kubernetes-server etcd
-      - run: scripts/packaging/installed kubernetes
+      - run: .ci/nightly --no-skip "the chart under restricted Pod Security"
         shell: bash -el {0}
 
   release:

@@ -190,6 +190,16 @@ export const kubernetes: readonly Check[] = [
     readsAllFiles: true,
   },
   {
+    name: "the chart under restricted Pod Security",
+    long: [
+      'micromamba create -qy -p "$OUT/tools" -c conda-forge kubernetes-helm=4.2.0 kubernetes-client=1.34.3 kubernetes-server=1.34.3 etcd=3.4.16 && ' +
+      'PATH="$OUT/tools/bin:$PATH" scripts/packaging/installed kubernetes',
+      15,
+    ],
+    needs: ["micromamba"],
+    printsCounts: true,
+  },
+  {
     name: "the chart on the oldest Kubernetes that it accepts",
     long: ["scripts/packaging/kubernetes/run --kubernetes 1.25.3", 90],
     needs: ["root", "Linux x86-64", "micromamba", "the git history"],
