@@ -1,4 +1,4 @@
-import { deepEqual, ok } from "node:assert/strict";
+import { ok } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
 import { withThreeNodes } from "../../testing/fixtures/three_nodes.ts";
 
@@ -18,28 +18,4 @@ Deno.test("a stopping controller accepts connections for as long as any broker n
     await sleep(clock, 100);
     (await net.connect({ host: `n${stoppingId}`, port: 9092 })).close();
     await stopped;
-  }));
-
-Deno.test("a stopping controller stays out of the ISRs, also if its successor learns late of the shutdown", () =>
-  withThreeNodes(async ({ world, kq, settled }) => {
-    await kq("topic create t --partitions 3");
-    await settled("t");
-    const { clock } = world.host;
-    const stoppingId = world.broker(1).cluster.image.controllerId;
-    const { cluster } = world.broker(stoppingId);
-    const { net } = world.machine(stoppingId);
-    const otherIds = world.ids.filter((id) => id !== stoppingId);
-    world.lines.length = 0;
-    const stopped = world.stop(stoppingId);
-    while (cluster.isController) await sleep(clock, 1);
-    for (const id of otherIds) net.blockPort(`n${stoppingId}`, `n${id}`, 9092);
-    await stopped;
-    await sleep(clock, 10_000);
-    ok(world.lines.some((line) => line.includes("isr-shrank")));
-    deepEqual(
-      world.lines.filter((line) =>
-        /isr-expanded|without a controlled shutdown/.test(line)
-      ),
-      [],
-    );
   }));

@@ -91,7 +91,6 @@ async function runControlledShutdown(
   { broker, services }: Serving,
 ): Promise<void> {
   const { config } = instance.configuration;
-  services.replication.beginShutdown();
   await controlledShutdown({
     clock: instance.options.host.clock,
     cluster: broker.cluster,

@@ -237,11 +237,6 @@ export class ReplicaManager {
     this.#fetchers.leave(partition);
   }
 
-  /** Keeps this broker from rejoining the ISRs that its controlled shutdown leaves. */
-  beginShutdown(): void {
-    this.#fetchers.beginShutdown();
-  }
-
   /** Stops all replication to this broker; the ISRs continue without it. */
   stopFetchers(): void {
     this.#fetchers.close();

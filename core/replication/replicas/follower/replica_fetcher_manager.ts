@@ -31,7 +31,6 @@ export class ReplicaFetcherManager {
   readonly #peers = new Map<number, PeerBrokers>();
   readonly #fetchers = new Map<string, ReplicaFetcher>();
   readonly #places = new Map<Partition, Place>();
-  #isStopping = false;
   #isClosed = false;
 
   constructor(options: ReplicaFetcherManagerOptions) {
@@ -44,10 +43,9 @@ export class ReplicaFetcherManager {
   /** Follows a partition according to its current state: from its leader, or not at all. */
   update(partition: Partition): void {
     if (this.#isClosed) return;
-    const { leaderId, isr } = partition.leadership;
+    const { leaderId } = partition.leadership;
     const isFollower = partition.log !== null && partition.isReplica &&
-      !partition.isLeader && leaderId >= 0 &&
-      (!this.#isStopping || isr.includes(this.#options.brokerId));
+      !partition.isLeader && leaderId >= 0;
     const place = { leaderId, number: this.#numberOf(partition) };
     const before = this.#places.get(partition);
     if (
@@ -78,14 +76,6 @@ export class ReplicaFetcherManager {
         (oldest, each) => Math.min(oldest, each.waitingSinceMs),
         Infinity,
       );
-  }
-
-  /**
-   * From now on, a partition is no longer followed once this broker has left its ISR. Another fetch
-   * would make the leader wait for this broker, and propose it to a controller that may be new.
-   */
-  beginShutdown(): void {
-    this.#isStopping = true;
   }
 
   close(): void {
