@@ -43,6 +43,14 @@ async function succeeds(command: string, args: string[]): Promise<boolean> {
   }
 }
 
+/** Runs one Maven at a time, because they share a local repository. @returns Whether it succeeded. */
+export function runMaven(args: readonly string[]): Promise<boolean> {
+  return whileAlone(
+    `${cacheDirectory()}/maven`,
+    () => succeeds("mvn", ["-q", "-B", ...args]),
+  );
+}
+
 /**
  * The class path of Apache Kafka and its tools, downloaded if missing.
  *
@@ -177,19 +185,12 @@ async function fetchJars(
   if (done !== pom) {
     await Deno.mkdir(directory, { recursive: true });
     await Deno.writeTextFile(`${directory}/pom.xml`, pom);
-    // Runs of Maven share its local repository.
-    const fetched = await whileAlone(
-      `${cacheDirectory()}/maven`,
-      () =>
-        succeeds("mvn", [
-          "-q",
-          "-B",
-          "-f",
-          `${directory}/pom.xml`,
-          "dependency:copy-dependencies",
-          `-DoutputDirectory=${libs}`,
-        ]),
-    );
+    const fetched = await runMaven([
+      "-f",
+      `${directory}/pom.xml`,
+      "dependency:copy-dependencies",
+      `-DoutputDirectory=${libs}`,
+    ]);
     if (!fetched) return null;
     // Two loggers on one class path conflict; keep the simple one.
     for await (const entry of Deno.readDir(libs)) {

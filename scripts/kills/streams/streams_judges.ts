@@ -4,6 +4,7 @@
 import {
   cacheDirectory,
   kafkaClassPath,
+  runMaven,
 } from "../../harness/java/apache_kafka.ts";
 
 const JAR = "org.apache.kafka:kafka-streams:3.9.1:jar:test";
@@ -68,14 +69,11 @@ export async function judgePath(): Promise<string> {
   const classPath = await kafkaClassPath();
   const directory = `${cacheDirectory()}/kafka-streams-test-3.9.1`;
   const fetched = classPath !== null &&
-    (await new Deno.Command("mvn", {
-      args: [
-        ...["-q", "-B", "dependency:copy", `-Dartifact=${JAR}`],
-        `-DoutputDirectory=${directory}`,
-      ],
-      stdout: "null",
-      stderr: "null",
-    }).output()).success;
+    await runMaven([
+      "dependency:copy",
+      `-Dartifact=${JAR}`,
+      `-DoutputDirectory=${directory}`,
+    ]);
   if (!fetched) throw new Error("the judge takes Java and Maven");
   return `${directory}/*:${classPath}`;
 }
