@@ -49,6 +49,8 @@ const broker = new BrokerProcess(work, [
 const config = { "bootstrap.servers": broker.address };
 const properties = `${work}/judge.properties`;
 const judgeLog = `${work}/judge.out`;
+const instanceLogs: string[] = [];
+let startCount = 0;
 
 const between = (lowMs: number, highMs: number) =>
   lowMs + random.next() * (highMs - lowMs);
@@ -61,12 +63,15 @@ function runJudge(classPath: string, args: readonly string[]): ManagedProcess {
   ], { out: judgeLog, err: judgeLog });
 }
 
+/** Each instance logs to a new file. */
 function instance(index: number): KqProcess {
+  const log = `${work}/${index}-${startCount++}.log`;
+  instanceLogs[index] = log;
   return new KqProcess([
     ...["streams", "run", APPLICATION, "-b", broker.address],
     ...["--override", `state.dir=${work}/state`],
     ...["--override", "session.timeout.ms=10000"],
-  ], { out: `${work}/${index}.out`, err: `${work}/${index}.err` });
+  ], { out: log, err: log });
 }
 
 /** Waits until the application has committed all that it was given. */
@@ -143,6 +148,13 @@ else {
   await generator.end("SIGTERM");
   await untilDone(judge.afterwards.inputs);
 }
+// The last instance may have only just started, and handles no signal before its first log line.
+await Promise.all(instances.map((each, index) =>
+  each.waitUntilReady(
+    `instance ${index}`,
+    () => each.hasEnded || Deno.statSync(instanceLogs[index]).size > 0,
+  )
+));
 const codes = await Promise.all(instances.map((each) => each.end("SIGTERM")));
 if (judge.afterwards !== undefined) {
   await runJudge(classPath, [properties, judge.afterwards.command]).finished;
