@@ -21,8 +21,8 @@ const JOINED_MAX_BYTES = 16 * KIB;
 interface QueueEvents {
   /** Requests have left the queue. */
   onProgress(): void;
-  /** The socket has failed. */
-  onBroken(): void;
+  /** A write has failed, and its responses are dropped. */
+  onWriteError(error: HostError): void;
 }
 
 export class ResponseQueue {
@@ -149,7 +149,7 @@ export class ResponseQueue {
         for (const reply of replies) {
           reply.watch?.sent(sizeOf(reply), sendingMs, this.sentMs);
         }
-      } else if (error instanceof HostError) this.#events.onBroken();
+      } else if (error instanceof HostError) this.#events.onWriteError(error);
       else this.#shared.onFatal(error);
       this.unsentBytes -= sizeOf(piece);
       assert(this.unsentBytes >= 0, "More was sent than was queued");

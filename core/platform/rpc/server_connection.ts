@@ -97,6 +97,8 @@ export class ServerConnection {
   #isWatching = false;
   /** The client has closed its side without an error, so it may still read. */
   #mayBeHalfClosed = false;
+  /** A write has shown that the client is gone. */
+  #isReset = false;
   #closeReason: string | null = null;
   #successor: ((io: Connection) => void) | null = null;
   #wakeReader: (() => void) | null = null;
@@ -123,7 +125,7 @@ export class ServerConnection {
     this.#reader = new RequestReader(server, this, identity.mustLogIn === true);
     this.#responses = new ResponseQueue(io, server, {
       onProgress: () => this.#advance(),
-      onBroken: () => this.close(),
+      onWriteError: (error) => this.#onWriteError(error),
     });
     this.#servedMs = server.nowMs();
   }
@@ -302,7 +304,8 @@ export class ServerConnection {
     const receivingMs = reader.receivingMs(nowMs);
     const isHandling = responses.requests.length > 0 && !responses.isWriting;
     // As in Kafka, a half-closed connection gets its JoinGroup response, unless other requests need the memory.
-    const keepsWaiting = this.#mayBeHalfClosed && this.#holdCount > 0 &&
+    const keepsWaiting = this.#mayBeHalfClosed && !this.#isReset &&
+      this.#holdCount > 0 &&
       this.#closeReason === null && !this.#server.memory.waiting.isFull;
     return {
       activity: !this.isReading
@@ -323,6 +326,12 @@ export class ServerConnection {
           each !== null
         ),
     };
+  }
+
+  /** What a client sent before it left is still served, since it may include writes with acks=0. The last read ends the connection. */
+  #onWriteError({ kind }: HostError): void {
+    if (kind === "reset") this.#isReset = true;
+    else this.close();
   }
 
   #stopReading(state: "draining" | "closed"): void {

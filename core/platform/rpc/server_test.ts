@@ -451,3 +451,22 @@ for (const [delayMs, letsNextStart] of [[50, true], [3500, false]] as const) {
     await server.close(1000);
   });
 }
+
+Deno.test("RpcServer serves the requests that arrived before a client left, although their responses cannot be sent", async () => {
+  const sent = [1, 2, 3, 4, 5, 6];
+  const served: number[] = [];
+  const { server, connect, counts, lines } = await start(([first]) => {
+    served.push(first);
+    return new PendingReply(
+      sleep(host.clock, 10).then(() => respond(first)),
+      false,
+    );
+  });
+  const io = await connect();
+  await io.write(Uint8Array.from(sent.flatMap((first) => [...frame(first)])));
+  io.close();
+  await until(() => served.length > 0 && counts.connectionsOpen === 0);
+  deepStrictEqual(served, sent);
+  deepStrictEqual(lines, []);
+  await server.close(1000);
+});
