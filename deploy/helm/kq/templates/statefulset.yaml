@@ -155,13 +155,17 @@ spec:
             failureThreshold: 6
           readinessProbe:
             # The second request puts the reason into the pod's events: httpGet and wget drop the body of a 503.
+            # bash is for custom images without wget.
             exec:
               command:
                 - sh
                 - -c
                 - |
+                  request='GET /readyz?in-sync HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n'
+                  command -v wget >/dev/null ||
+                    exec bash -c 'exec <>/dev/tcp/127.0.0.1/9404 && printf "$0" >&0 && read -r _ status _ && [ "$status" = 200 ]' "$request"
                   wget -Y off -qO- 'http://127.0.0.1:9404/readyz?in-sync' 2>/dev/null && exit
-                  printf 'GET /readyz?in-sync HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' | nc 127.0.0.1 9404 | tail -n 1 | sed 's/^ready$/The broker has just become ready./'
+                  printf "$request" | nc 127.0.0.1 9404 | tail -n 1 | sed 's/^ready$/The broker has just become ready./'
                   exit 1
             periodSeconds: {{ (.Values.readinessProbe).periodSeconds | default 5 }}
             timeoutSeconds: {{ (.Values.readinessProbe).timeoutSeconds | default 5 }}
