@@ -7,8 +7,11 @@ import { basename, dirname, join } from "node:path";
 import { BUILD } from "../table/mod.ts";
 import type { Job } from "./results.ts";
 
-/** Pages, tests and the TypeScript of scripts/ affect only the checks that name them. Any other file affects all checks. */
-const AFFECTS_IF_NAMED = /\.md$|_test\.ts$|^scripts\/.*\.ts$/;
+/** Pages, tests, the TypeScript of scripts/ and the checks' shell programs affect only the checks that name them. Any other file affects all checks. */
+const AFFECTS_IF_NAMED =
+  /\.md$|_test\.ts$|^scripts\/(.*\.ts|(checks|conformance|kills|released)\/[\w-]+)$/;
+/** Comments refer to so many other programs that every check would name every file. */
+const COMMENT_LINES = /^[ \t]*(\/\/|#|\/\*\*| \*) .*/gm;
 
 function hash(data: string | Uint8Array): string {
   return createHash("sha256").update(data).digest("hex").slice(0, 16);
@@ -29,7 +32,10 @@ export class Code {
     for (const [path, content] of files) {
       this.#hashes.set(path, hash(content));
       if (path.startsWith("scripts/") && !path.endsWith(".md")) {
-        this.#scripts.set(path, new TextDecoder().decode(content));
+        this.#scripts.set(
+          path,
+          new TextDecoder().decode(content).replace(COMMENT_LINES, ""),
+        );
       }
     }
     this.#pathsByName = Map.groupBy(
@@ -58,7 +64,16 @@ export class Code {
     );
   }
 
-  hashOf({ check, form }: Job): string {
+  hashOf(job: Job): string {
+    const [command] = job.check[job.form]!;
+    const files = this.pathsOf(job).map((
+      path,
+    ) => [path, this.#hashes.get(path)]);
+    return hash(`${command}\n${files.join("\n")}`);
+  }
+
+  /** The files whose change outdates a job's result. */
+  pathsOf({ check, form }: Job): string[] {
     const [command] = check[form]!;
     const named = new Set(this.#namedIn(".", `${BUILD.short![0]} ${command}`));
     for (const path of named) {
@@ -69,20 +84,19 @@ export class Code {
         )
       ) named.add(next);
     }
-    const files = [...this.#hashes].filter(([path]) =>
+    return [...this.#hashes.keys()].filter((path) =>
       check.readsAllFiles || named.has(path) || !AFFECTS_IF_NAMED.test(path)
     );
-    return hash(`${command}\n${files.join("\n")}`);
   }
 
   /** The files that a text imports or mentions. If a path is incomplete, all files of that name count. */
   #namedIn(folder: string, text: string): string[] {
     return (text.match(
-      /(?<![\w./-])[\w./-]+\.(?:ts|md|sh)\b|scripts\/[\w/-]+/g,
+      /(?<![\w./-])[\w./-]+\.(?:ts|md|sh)\b|scripts\/[\w/-]+|(?<=URL\(")[\w./-]+/g,
     ) ?? []).flatMap((name) =>
-      [join(folder, name), name.replace(/.*\/(?=scripts\/)/, "")].find((path) =>
-        this.#hashes.has(path)
-      ) ??
+      [join(folder, name), name.replace(/.*\/(?=scripts\/)|^root\//, "")].find((
+        path,
+      ) => this.#hashes.has(path)) ??
         this.#pathsByName.get(basename(name)) ?? []
     );
   }

@@ -12,6 +12,7 @@ import {
   failedFirst,
   failedJobs,
   nightlyJobs,
+  releaseJobs,
   shortJobs,
 } from "./selection.ts";
 
@@ -174,7 +175,7 @@ async function release([version, flag]: string[]): Promise<boolean> {
     );
     return true;
   }
-  return await run(failedFirst(shortJobs(CHECKS), results), {
+  return await run(failedFirst(releaseJobs(CHECKS), results), {
     seed: crc32OfText(version) % SEED_LIMIT + 1,
     usesSavedResults: true,
     failsOnSkip: true,

@@ -14,13 +14,13 @@ export function single(status: Outcome["status"], note = ""): Outcome {
   return { status, passed: 0, failed: 0, skipped: 0, [status]: 1, note };
 }
 
-/** A check without counts passes or fails as a whole, or ends with `skipped: REASON`. */
+/** A check without counts passes or fails as a whole, unless it ends with `skipped: REASON` or `0 passed, …`. */
 export function outcomeOf(
   printsCounts: boolean,
   exitCode: number,
   lines: readonly string[],
 ): Outcome {
-  if (!printsCounts) {
+  if (!printsCounts && !lines.at(-1)?.startsWith("0 passed, ")) {
     if (exitCode !== 0) return single("failed");
     const reason = /^skipped: *(.*)/.exec(lines.at(-1) ?? "");
     return reason === null ? single("passed") : single("skipped", reason[1]);

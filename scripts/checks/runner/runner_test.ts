@@ -1,11 +1,12 @@
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import type { Check } from "../table/check.ts";
+import { CHECKS } from "../table/mod.ts";
 import { Code } from "./code.ts";
 import { outcomeOf } from "./outcome.ts";
 import { type Job, Results } from "./results.ts";
 import { Runner, type RunOptions } from "./runner.ts";
-import { failedFirst, nightlyJobs } from "./selection.ts";
+import { failedFirst, nightlyJobs, releaseJobs } from "./selection.ts";
 
 function codeOf(files: Record<string, string>): Code {
   return new Code(
@@ -127,6 +128,21 @@ Deno.test("a failed check repeats first and with its seed, and then the oldest c
   strictEqual(trial.started, "c1 d2 b2 a2");
 });
 
+Deno.test("a release ends with the checks that any fix repeats", () => {
+  const jobs = releaseJobs([
+    { name: "suite", short: ["", 60], cores: Infinity, readsAllFiles: true },
+    { name: "guide", short: ["", 20], readsAllFiles: true },
+    { name: "smoke", short: ["", 10] },
+    { name: "kills", short: ["", 15] },
+  ]);
+  deepStrictEqual(jobs.map(({ check }) => check.name), [
+    "kills",
+    "smoke",
+    "guide",
+    "suite",
+  ]);
+});
+
 Deno.test("a time budget leaves out the checks that would exceed it, except the first", async () => {
   using trial = new Trial();
   await trial.run([
@@ -178,14 +194,19 @@ Deno.test("counts are read from the last line that has them, and never hide a fa
     strictEqual(`${status} ${passed} ${failed} ${skipped}`, expected);
   }
   strictEqual(outcomeOf(true, 0, [""]).status, "failed");
+  strictEqual(
+    outcomeOf(false, 0, ["0 passed, 0 failed, 1 skipped"]).status,
+    "skipped",
+  );
 });
 
 Deno.test("a check's hash covers the product and what the check names, but no other check or page", () => {
   const affecting = {
     "core/log.ts": "",
     "scripts/one": 'deno run "$root/scripts/a/main.ts"',
+    "scripts/checks/server": "",
     "scripts/a/main.ts":
-      'import "../shared.ts"; read("docs/guide.md"); start(`${here}/worker.ts`)',
+      'import "../shared.ts"; read("docs/guide.md"); new URL("../checks/server"); start(`${here}/worker.ts`)',
     "scripts/a/parts/worker.ts": "",
     "scripts/a/Client.java": "",
     "scripts/shared.ts": "",
@@ -194,6 +215,7 @@ Deno.test("a check's hash covers the product and what the check names, but no ot
   const files: Record<string, string> = {
     ...affecting,
     "scripts/b/main.ts": "",
+    "scripts/checks/other": "",
     "docs/other.md": "",
     "core/log_test.ts": "",
   };
@@ -213,4 +235,20 @@ Deno.test("a check's hash covers the product and what the check names, but no ot
       );
     }
   }
+});
+
+Deno.test("in this project, a change of the README, the table or one kill run repeats no unrelated check", () => {
+  const code = Code.read();
+  const changed = [
+    "README.md",
+    "scripts/checks/table/kills.ts",
+    "scripts/kills/share_kills.ts",
+  ];
+  const repeated = releaseJobs(CHECKS).filter((job) =>
+    !job.check.readsAllFiles &&
+    code.pathsOf(job).some((path) => changed.includes(path))
+  );
+  deepStrictEqual(repeated.map(({ check }) => check.name), [
+    "kills of share consumers",
+  ]);
 });

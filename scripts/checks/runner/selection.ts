@@ -11,6 +11,14 @@ export function shortJobs(checks: readonly Check[]): Job[] {
     .sort((a, b) => coresOf(b) - coresOf(a) || timeoutMsOf(b) - timeoutMsOf(a));
 }
 
+/** All short forms. Any fix repeats those that read all files, so they come last, and the largest of them at the end. */
+export function releaseJobs(checks: readonly Check[]): Job[] {
+  return [
+    ...shortJobs(checks.filter((check) => !check.readsAllFiles)),
+    ...shortJobs(checks.filter((check) => check.readsAllFiles)).reverse(),
+  ];
+}
+
 /** The longest form of each check, unless the gate runs it. Those that ran longest ago come first. */
 export function nightlyJobs(checks: readonly Check[], results: Results): Job[] {
   const startOf = (job: Job): string => results.read(job)?.startedAt ?? "";
