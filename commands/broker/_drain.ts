@@ -53,13 +53,16 @@ interface Drain {
 }
 
 /**
- * @param removal Given if the brokers leave for good. The plan then also separates racks and evens out leaders.
+ * @param removal Given if the brokers leave for good. The plan then has the goal of a node change.
  * @throws {ExitError} If the other brokers cannot take the replicas.
  */
 export function planDrain(
   placement: Placement,
   ids: readonly number[],
-  removal?: { readonly successors: readonly number[] },
+  removal?: {
+    readonly successors: readonly number[];
+    readonly rebalances: boolean;
+  },
 ): MovePlan {
   const successors = removal?.successors ?? [];
   const holders = knownBrokers(placement).filter((id) => !ids.includes(id));
@@ -74,7 +77,7 @@ export function planDrain(
         withNamedTargets(placement, successors),
         removal === undefined
           ? { holders, replicationFactor: null, even: [] }
-          : nodeChangeGoal(holders, successors),
+          : nodeChangeGoal(holders, successors, removal.rebalances),
       ),
     idle === undefined
       ? "start another broker first, or lower the replication factor with kq topic alter TOPIC --replication-factor N; " +

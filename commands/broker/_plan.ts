@@ -43,6 +43,14 @@ export const dryRunFlag = {
   },
 } as const;
 
+export const rebalanceFlag = {
+  rebalance: {
+    kind: "switch",
+    doc:
+      "Also change other partitions: separate replicas that share a rack, even out each topic's leaders, and elect all preferred leaders",
+  },
+} as const;
+
 export interface PlanFlags {
   readonly rate: number | null;
   readonly concurrency: number | undefined;
@@ -157,12 +165,14 @@ export async function planUndo(
  * Elects the preferred leaders that an interrupted call or a failover has left as followers.
  * A demoted broker is not a preferred leader.
  *
+ * @param ids The brokers to elect.
  * @param options.plan Its partitions are left out, because they get an election after their reassignment.
  */
 export async function finishEarlierElections(
   context: CommandContext,
   admin: Admin,
   { partitions, maintenance, removed }: Placement,
+  ids: "all" | readonly number[],
   { plan, isDryRun }: {
     readonly plan?: MovePlan;
     readonly isDryRun?: boolean;
@@ -172,7 +182,7 @@ export async function finishEarlierElections(
   const excluded = [...maintenance.ids, ...removed.ids];
   const due = partitions.filter(({ replicas: [first], leader, isr, isFixed }) =>
     !isFixed && leader !== first && isr.includes(first) &&
-    !excluded.includes(first)
+    (ids === "all" || ids.includes(first)) && !excluded.includes(first)
   ).filter((each) => !planned.has(partitionKey(each)));
   if (due.length === 0) return;
   if (isDryRun) {

@@ -21,11 +21,15 @@ import {
   finishEarlierElections,
   type PlanFlags,
   previewPlan,
+  rebalanceFlag,
 } from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
-import { isOnline } from "../../core/tools/reassignment/placement.ts";
+import {
+  isOnline,
+  withNamedTargets,
+} from "../../core/tools/reassignment/placement.ts";
 import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { runningBrokers, withFurtherBrokers } from "./_node_brokers.ts";
 import { Effects } from "../../core/tools/change/effects.ts";
@@ -59,11 +63,13 @@ import {
   requireEmpty,
   trashDuties,
 } from "./_drain.ts";
+import { sharedRackWarning } from "../../core/tools/nodes/node_goal.ts";
 import { remainingTasks } from "./_removal_tasks.ts";
 
 export const removalFlags = {
   throttle: moveFlags.throttle,
   concurrency: moveFlags.concurrency,
+  ...rebalanceFlag,
   yes: {
     kind: "switch",
     short: "y",
@@ -83,6 +89,8 @@ export const removalPermissions = {
 interface Removal extends RemovalGoal {
   readonly facts: RemovalFacts;
   readonly plan: MovePlan;
+  /** The brokers that are elected wherever they are the preferred leader. */
+  readonly elected: "all" | readonly number[];
   readonly flags: PlanFlags;
 }
 
@@ -102,14 +110,23 @@ export function removeNodes(
     await requireAlterCluster(admin);
     const facts = await readRemovalFacts(admin);
     const goal = resolveGoal(context, facts, named);
-    const plan = planMoves(facts, goal);
+    const plan = planMoves(facts, goal, flags.rebalance);
     noteCrowding(context, facts.placement, plan);
+    const shared = sharedRackWarning(
+      facts.placement.partitions,
+      withNamedTargets(facts.placement, goal.successors).filter(({ id }) =>
+        !goal.ids.includes(id)
+      ),
+      plan,
+    );
+    if (shared !== null) context.note(shared);
     const warning = await replicationFactorWarning(admin, facts, goal);
     if (warning !== null) context.note(warning);
     const removal: Removal = {
       ...goal,
       facts,
       plan,
+      elected: flags.rebalance ? "all" : goal.successors,
       flags: {
         ...flags,
         rate,
@@ -166,7 +183,11 @@ function unknownBroker(id: number): ExitError {
 }
 
 /** @throws {ExitError} If the removal is not safe, or the other brokers cannot take the replicas. */
-function planMoves(facts: RemovalFacts, goal: RemovalGoal): MovePlan {
+function planMoves(
+  facts: RemovalFacts,
+  goal: RemovalGoal,
+  rebalances: boolean,
+): MovePlan {
   const { ids, successors } = goal;
   const problem = removalProblem(facts, goal);
   if (problem !== null) {
@@ -181,7 +202,10 @@ function planMoves(facts: RemovalFacts, goal: RemovalGoal): MovePlan {
       ? { ...each, isFixed: false }
       : each
   );
-  return planDrain({ ...facts.placement, partitions }, ids, { successors });
+  return planDrain({ ...facts.placement, partitions }, ids, {
+    successors,
+    rebalances,
+  });
 }
 
 async function preview(
@@ -189,12 +213,12 @@ async function preview(
   admin: Admin,
   removal: Removal,
 ): Promise<number> {
-  const { facts, ids, plan, flags } = removal;
+  const { facts, ids, plan, elected, flags } = removal;
   if (remembersRemovals(facts)) {
     await changeMark(admin, { mark: "removed", ids, isSet: true }, true);
   }
   await previewPlan(context, admin, plan, flags);
-  await finishEarlierElections(context, admin, facts.placement, {
+  await finishEarlierElections(context, admin, facts.placement, elected, {
     plan,
     isDryRun: true,
   });
@@ -249,7 +273,7 @@ async function execute(
 async function runStep(
   context: CommandContext,
   admin: Admin,
-  { facts, plan, successors, flags }: Removal,
+  { facts, plan, successors, elected, flags }: Removal,
   { kind, ids }: RemovalStep,
 ): Promise<number | void> {
   const { placement } = facts;
@@ -263,7 +287,9 @@ async function runStep(
     case "move": {
       const isKq = remembersRemovals(facts) ||
         await setAcceptsReplicas(admin, ids, false, effects);
-      await finishEarlierElections(context, admin, placement, { plan });
+      await finishEarlierElections(context, admin, placement, elected, {
+        plan,
+      });
       const moved = await moveReplicasOff(context, admin, {
         ids,
         successors,

@@ -16,6 +16,7 @@ import {
   awaitVoter,
   readGrowingTopics,
 } from "../../core/tools/nodes/addition_waits.ts";
+import { sharedRackWarning } from "../../core/tools/nodes/node_goal.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { nameList } from "../../core/tools/cli/item_errors.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
@@ -26,6 +27,7 @@ import {
   finishEarlierElections,
   planUndo,
   previewPlan,
+  rebalanceFlag,
   runPlan,
 } from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
@@ -35,7 +37,10 @@ import {
 } from "../../core/tools/reassignment/execute.ts";
 import { setAcceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
-import { readPlacement } from "../../core/tools/reassignment/placement.ts";
+import {
+  readPlacement,
+  withNamedTargets,
+} from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 import { brokersArgument, runningBrokers } from "./_node_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";
@@ -49,10 +54,10 @@ import { brokerList } from "../../core/replication/metadata/replica_logs.ts";
 
 export default command({
   details: `
-    Reassigns replicas from the most loaded brokers to a new broker until it has an equal share.
-    Other replicas move only if they share a rack. The leaders of each topic are spread evenly. The
-    broker must be running. Internal topics that need more replicas are left to the controller, and
-    the command waits for them.
+    Reassigns replicas from the most loaded brokers to a new broker until it has an equal share,
+    starting with replicas that share a rack. No other replicas move without --rebalance. The leaders
+    of each topic that the broker holds are spread evenly. The broker must be running. Internal
+    topics that need more replicas are left to the controller, and the command waits for them.
 
     It also reverses kq broker drain and kq broker remove. The broker becomes eligible for new
     topics again, and keeps the replicas that a removal has not finished moving. With
@@ -60,6 +65,7 @@ export default command({
   args: [brokersArgument],
   flags: {
     ...moveFlags,
+    ...rebalanceFlag,
     ...dryRunFlag,
     ...listingFlags,
     ...outputFlags,
@@ -82,8 +88,15 @@ export default command({
       const growing = await readGrowingTopics(admin, ids[0]);
       const placement = await readPlacement(admin);
       const addition = withPlanErrors(() =>
-        planAddition(placement, ids, growing)
+        planAddition(placement, ids, growing, flags.rebalance)
       );
+      const warning = sharedRackWarning(
+        placement.partitions.filter(({ topic }) => !growing.has(topic)),
+        withNamedTargets(placement, ids),
+        addition.plan,
+      );
+      if (warning !== null) context.note(warning);
+      const elected = flags.rebalance ? "all" : ids;
       if (growing.size > 0) {
         context.note(
           `the controller is replicating ${
@@ -110,10 +123,16 @@ export default command({
             const { plan } = addition;
             await previewPlan(context, admin, plan, { ...flags, rate });
             if (flags.detach) return;
-            return await finishEarlierElections(context, admin, placement, {
-              plan,
-              isDryRun,
-            });
+            return await finishEarlierElections(
+              context,
+              admin,
+              placement,
+              elected,
+              {
+                plan,
+                isDryRun,
+              },
+            );
           }
           const isKq = await setAcceptsReplicas(admin, ids, true, effects);
           if (rejoin.ids.length > 0) {
@@ -151,6 +170,7 @@ export default command({
               context,
               admin,
               await readPlacement(admin),
+              elected,
             );
           }
           for (const id of rejoin.ids) {

@@ -64,3 +64,22 @@ Deno.test("doctor explains a fourth voter in three racks", () =>
     match((await kq("cluster health")).stdout, /1 rack failure /);
     await kq(doctor);
   }));
+
+Deno.test("broker remove changes a manual placement only with --rebalance", () =>
+  withRacks(async ({ kq, settled }) => {
+    await kq("topic create pinned --replica-assignment 1:4,1:3,1:3,1:3,3:1");
+    const lists = async (): Promise<string[]> =>
+      (await settled("pinned")).map(({ replicas }) => replicas.join(":"));
+    const before = await lists();
+    const warning = /pinned-0 will still share a rack.*kq reassign plan/;
+    match((await kq("broker add 4 --dry-run")).stderr, warning);
+    doesNotMatch(
+      (await kq("broker add 4 --dry-run --rebalance")).stderr,
+      warning,
+    );
+    match((await kq("broker remove 2")).stderr, warning);
+    deepEqual(await lists(), before);
+    match((await kq("reassign plan pinned")).stdout, /"partition": ?0/);
+    doesNotMatch((await kq("broker remove 2 --rebalance")).stderr, warning);
+    match((await lists())[0], /3/);
+  }));

@@ -9,7 +9,7 @@ export default command({
   details: `
     Takes a running or dead node out of the cluster: moves its leaders and replicas to the other
     brokers, removes it from the metadata quorum, and ends its registration and its maintenance.
-    It also evens out each topic's leaders, and separates replicas that share a rack.
+    Partitions without a replica on the node change only with --rebalance.
     Changes nothing if a partition would lose its last in-sync replica, or the quorum its majority.
     After an interruption, run the same command again. It ends by listing what is left to do on
     the machines. kq broker add reverses a removal, also an interrupted one.`,

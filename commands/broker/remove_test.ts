@@ -164,6 +164,12 @@ Deno.test("add reverses a removal, whether it was interrupted or is complete", (
     doesNotMatch((await kq("broker add 3")).stderr, /warning/);
     deepEqual(voters(world), [1, 2, 3, 4]);
     deepEqual(
+      (await nodes.settled("orders")).map(({ replicas }) => replicas[0]).sort(),
+      [1, 2, 3, 4],
+    );
+    // The interruption skipped an election on another broker, and automatic elections are off.
+    await kq("broker add 3 --rebalance");
+    deepEqual(
       (await nodes.settled("orders")).map(({ leader }) => leader).sort(),
       [1, 2, 3, 4],
     );
@@ -218,7 +224,8 @@ Deno.test("replace elects the leaders of moves that ended after an interruption"
       ),
     ];
     ok((await leaders()).some((id) => id !== 5));
-    for (const line of ["add 5", "replace 3 5"]) {
+    doesNotMatch((await kq("broker remove 3 --dry-run")).stderr, /would elect/);
+    for (const line of ["add 5", "replace 3 5", "remove 3 --rebalance"]) {
       match(
         (await kq(`broker ${line} --dry-run`)).stderr,
         /would elect the preferred leaders of .*wide-/,

@@ -3,7 +3,7 @@
 
 import { BARRED, type Units } from "./chains.ts";
 import { placeLimit } from "./fair_shares.ts";
-import type { PlacedPartition, PlannedBroker } from "./plan_types.ts";
+import type { MoveGoal, PlacedPartition, PlannedBroker } from "./plan_types.ts";
 
 /** A partition with its brokers by number. */
 export interface Placed {
@@ -24,6 +24,7 @@ export class Layout implements Units {
   /** By broker: how many replicas, how many bytes, how many of these are new to it. */
   readonly held: number[];
   readonly bytes: number[];
+  readonly #goal: MoveGoal;
   readonly #arriving: number[];
   /** By partition; the partitions of a topic share one array. */
   readonly #topicHeld: number[][];
@@ -34,11 +35,9 @@ export class Layout implements Units {
   constructor(
     brokers: readonly PlannedBroker[],
     partitions: readonly PlacedPartition[],
-    { holders, replicationFactor }: {
-      readonly holders: readonly number[];
-      readonly replicationFactor: number | null;
-    },
+    goal: MoveGoal,
   ) {
+    const { holders, replicationFactor } = goal;
     this.brokers = brokers;
     const numbers = new Map(brokers.map(({ id }, index) => [id, index]));
     this.isOpen = brokers.map(({ id, isLive }) =>
@@ -70,6 +69,7 @@ export class Layout implements Units {
         now: [...before],
       };
     });
+    this.#goal = goal;
     const ofTopic = new Map(
       [...this.byTopic().keys()].map((topic) => [topic, brokers.map(() => 0)]),
     );
@@ -138,7 +138,18 @@ export class Layout implements Units {
     if (!this.#isApart(index, from, to)) return BARRED;
     const isNew = !before.includes(to);
     if (isNew && !this.hasSpace(index, to)) return BARRED;
+    if (isNew && !this.#mayCopy(index, to)) return BARRED;
     return Number(isNew) - Number(!before.includes(from));
+  }
+
+  /** A node change copies a partition only to an added broker, unless the partition loses a broker. */
+  #mayCopy(index: number, to: number): boolean {
+    const { evenTopics, rebalances, even, holders } = this.#goal;
+    if (!evenTopics || rebalances || even === "all") return true;
+    return even.includes(this.brokers[to].id) ||
+      this.partitions[index].source.replicas.some((id) =>
+        !holders.includes(id)
+      );
   }
 
   /** Whether moving a replica keeps the partition within its limit per failure domain, and in as many domains and nodes. */

@@ -5,19 +5,21 @@ import { BARRED, type Units } from "./chains.ts";
 import { evenOut, level } from "./even_out.ts";
 import type { Share } from "./fair_shares.ts";
 import type { Layout, Placed } from "./layout.ts";
+import type { MoveGoal } from "./plan_types.ts";
 
 /**
  * Orders the replicas of partitions.
  *
  * @param indexes The partitions that may be reordered.
  * @param balanced The brokers that may replace a preferred leader that keeps its replica.
- * @param evenTopics Whether to even out each topic first, which may reorder all its partitions.
+ * @param goal With `evenTopics`, each topic is evened out first. That may reorder all partitions of the
+ * balanced brokers' topics, or of every topic with `rebalances`.
  */
 export function orderLeaders(
   layout: Layout,
   indexes: readonly number[],
   balanced: readonly number[],
-  evenTopics: boolean = false,
+  { evenTopics, rebalances }: Pick<MoveGoal, "evenTopics" | "rebalances"> = {},
 ): void {
   const { partitions } = layout;
   /** By partition. */
@@ -114,14 +116,34 @@ export function orderLeaders(
       shares.flatMap((share, broker) => share === null ? [] : [broker]),
     );
   };
+  const topics = evenTopics ? [...layout.byTopic().values()] : [];
+  /** By topic of a balanced broker: the brokers among which its leaders are spread. */
+  const topicLeaders = new Map(
+    topics.filter((some) =>
+      some.length > 1 &&
+      some.some((index) =>
+        partitions[index].now.some((broker) => balanced.includes(broker))
+      )
+    ).map((some) => [
+      partitions[some[0]].source.topic,
+      new Set([
+        ...balanced,
+        ...some.flatMap((
+          index,
+        ) => [partitions[index].before[0], leaders[index]]),
+      ]),
+    ]),
+  );
   const moved = new Set(indexes);
   const mayReorder = (index: number, from: number, to: number): boolean => {
     const { now, source } = partitions[index];
-    return !source.isFixed && source.leader >= 0 && now.includes(to) &&
+    const isInScope = rebalances || eligible[index].includes(to) ||
+      topicLeaders.get(source.topic)?.has(to) === true;
+    return isInScope && !source.isFixed && source.leader >= 0 &&
+      now.includes(to) &&
       totalShares[from] !== null && mayLead(index, to) &&
       (moved.has(index) || !layout.hasOfflineReplica(index));
   };
-  const topics = evenTopics ? [...layout.byTopic().values()] : [];
   for (const some of topics) {
     const counts = led.map(() => 0);
     for (const index of some) {

@@ -69,10 +69,15 @@ export function planReassignment(
     : undefined;
   for (const index of bySize) fill(layout, index, topics);
   for (const index of bySize) {
-    if (
-      goal.even === "all" ||
-      (goal.separates && !layout.hasOfflineReplica(index))
-    ) separate(layout, index, topics);
+    if (goal.even === "all") separate(layout, index, () => true);
+    else if (topics !== undefined && !layout.hasOfflineReplica(index)) {
+      separate(
+        layout,
+        index,
+        (broker) => goal.rebalances || topics.mayFill(broker),
+        topics,
+      );
+    }
   }
   if (filled === null || filled.length > 0) {
     topics?.fill();
@@ -89,7 +94,7 @@ export function planReassignment(
     layout,
     changed,
     filled ?? (goal.keepsLeaders ? [] : [...layout.brokers.keys()]),
-    topics !== undefined,
+    { evenTopics: topics !== undefined, rebalances: goal.rebalances },
   );
   return planOf(layout, before);
 }
@@ -181,7 +186,12 @@ function fill(layout: Layout, index: number, topics?: TopicShares): void {
 }
 
 /** Moves replicas from crowded racks to racks with fewer, and then likewise between nodes. */
-function separate(layout: Layout, index: number, topics?: TopicShares): void {
+function separate(
+  layout: Layout,
+  index: number,
+  mayTake: (broker: number) => boolean,
+  topics?: TopicShares,
+): void {
   const inRack = (broker: number): number =>
     layout.inPlace(index, layout.placeOf(broker));
   const onNode = (broker: number): number => layout.onNode(index, broker);
@@ -197,7 +207,7 @@ function separate(layout: Layout, index: number, topics?: TopicShares): void {
       );
     for (const from of crowded) {
       const [to] = [...layout.brokers.keys()].filter((broker) =>
-        crowd(broker) < crowd(from) - 1 &&
+        mayTake(broker) && crowd(broker) < crowd(from) - 1 &&
         layout.cost(index, from, broker) !== BARRED
       ).sort((a, b) => compare(layout, index, a, b, topics));
       if (to === undefined) continue;

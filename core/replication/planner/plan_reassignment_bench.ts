@@ -41,7 +41,7 @@ const goals: { readonly [name: string]: MoveGoal } = {
     holders: ids.slice(1),
     replicationFactor: null,
     even: [49],
-    separates: true,
+    rebalances: true,
     evenTopics: true,
   },
   "a replica more": { holders: ids, replicationFactor: 4, even: [] },

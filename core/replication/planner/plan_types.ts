@@ -41,10 +41,10 @@ export interface MoveGoal {
   readonly even: "all" | readonly number[];
   /** True if `even: "all"` must not balance the preferred leaders as well. */
   readonly keepsLeaders?: boolean;
-  /** True if replicas that share a rack or a node move apart, as they always do with `even: "all"`. */
-  readonly separates?: boolean;
-  /** True if the brokers that are filled up get their share of each topic, and each topic's leaders are evened out. */
+  /** True if the brokers that are filled up get their share of each topic, and of its leaders. */
   readonly evenTopics?: boolean;
+  /** With `evenTopics`: true if any partition may change, to separate its replicas or to even out its topic's leaders. */
+  readonly rebalances?: boolean;
   /** True if additional replicas may move, until brokers hold about the same number of bytes. */
   readonly evenBytes?: boolean;
 }

@@ -36,6 +36,12 @@ export class TopicShares {
     return isShort(b) - isShort(a) || counts[a] - counts[b];
   }
 
+  /** Whether a broker is being filled, and stays within its share with one more replica. */
+  mayFill(broker: number): boolean {
+    return this.#filled.includes(broker) &&
+      this.#layout.held[broker] < (this.#shares[broker]?.high ?? 0);
+  }
+
   /** Moves only replicas that bring both brokers closer to their total shares. */
   fill(): void {
     const layout = this.#layout;

@@ -32,6 +32,7 @@ export function planAddition(
   placement: Placement,
   ids: readonly number[],
   growing: ReadonlySet<string>,
+  rebalances: boolean,
 ): Addition {
   const returning = ids.filter((id) => placement.removed.ids.includes(id));
   // The brokers keep the replicas that their removal has not finished moving.
@@ -54,7 +55,7 @@ export function planAddition(
   const plan = planReassignment(
     partitions,
     withNamedTargets(placement, ids),
-    nodeChangeGoal(knownBrokers(placement), ids),
+    nodeChangeGoal(knownBrokers(placement), ids, rebalances),
   );
   const moves = new Map(plan.moves.map((move) => [partitionKey(move), move]));
   for (const { topic, partition, replicas, sizeBytes } of partitions) {

@@ -1,21 +1,59 @@
-// The goal that `kq broker add`, `remove` and `replace` give the planner.
+// The goal that `kq broker add`, `remove` and `replace` give the planner, and what it leaves undone.
 
-import type { MoveGoal } from "../../replication/planner/plan_types.ts";
+import { partitionKey } from "../../client/metadata.ts";
+import { nameList } from "../cli/item_errors.ts";
+import type {
+  MoveGoal,
+  MovePlan,
+  PlacedPartition,
+  PlannedBroker,
+} from "../../replication/planner/plan_types.ts";
 
 /**
- * Racks as far apart as they can be, even leaders, and a share of the replicas for new brokers.
+ * Moves replicas off the brokers that leave, and gives the added brokers their share. Among such
+ * moves, the planner prefers those that separate racks and even out leaders.
  *
  * @param holders The brokers that remain, including the added ones.
+ * @param rebalances Whether other partitions may change too, although a user may have placed them.
  */
 export function nodeChangeGoal(
   holders: readonly number[],
   added: readonly number[],
+  rebalances: boolean,
 ): MoveGoal {
   return {
     holders,
     replicationFactor: null,
     even: added,
-    separates: true,
+    rebalances,
     evenTopics: true,
   };
+}
+
+/**
+ * Names the partitions that could span more failure domains after a plan; `null` if there are none.
+ *
+ * @param brokers The brokers that remain.
+ */
+export function sharedRackWarning(
+  partitions: readonly PlacedPartition[],
+  brokers: readonly PlannedBroker[],
+  { moves }: MovePlan,
+): string | null {
+  const targets = new Map(moves.map((move) => [partitionKey(move), move.to]));
+  const places = new Map(brokers.map(({ id, place }) => [id, place]));
+  const open = new Set(
+    brokers.filter(({ isLive }) => isLive).map(({ place }) => place),
+  );
+  const crowded = partitions.filter((each) => {
+    const replicas = targets.get(partitionKey(each)) ?? each.replicas;
+    // An offline broker's rack is unknown, so it counts as a rack of its own.
+    const used = new Set(replicas.map((id) => places.get(id) ?? id));
+    return used.size < Math.min(replicas.length, open.size);
+  });
+  if (crowded.length === 0) return null;
+  return `warning: replicas of ${
+    nameList(crowded.map(partitionKey))
+  } will still share a rack or machine; ` +
+    "to separate them afterwards, use kq reassign plan";
 }

@@ -1,5 +1,5 @@
-// A property: adding, removing or replacing a broker ends with racks that health accepts and with
-// even leaders, and copies no more replicas than that needs.
+// Properties: adding, removing or replacing a broker leaves unrelated partitions alone. With `--rebalance`, it
+// ends with racks that health accepts and with even leaders, and copies no more replicas than that needs.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import fc from "fast-check";
@@ -48,7 +48,7 @@ interface Outcome {
 }
 
 /** The topics start in round-robin order, which ignores the racks. */
-function run({ racks, topics, kind }: Change): Outcome {
+function run({ racks, topics, kind }: Change, rebalances: boolean): Outcome {
   const newId = racks.length - 1;
   const holders = [...racks.keys()].slice(
     kind === "add" ? 0 : 1,
@@ -81,7 +81,7 @@ function run({ racks, topics, kind }: Change): Outcome {
       isLive: true,
       spaceBytes: Infinity,
     })),
-    nodeChangeGoal(holders, kind === "remove" ? [] : [newId]),
+    nodeChangeGoal(holders, kind === "remove" ? [] : [newId], rebalances),
   );
   const after = before.map((each) => ({
     ...each,
@@ -115,12 +115,12 @@ const THIRD_RACK: Change = {
   kind: "add",
 };
 
-Deno.test("a node change separates racks as far as possible, with no needless copy", () => {
+Deno.test("a rebalance separates racks as far as possible, with no needless copy", () => {
   fc.assert(
     fc.property(changes, (change) => {
       const { racks } = change;
       const newId = racks.length - 1;
-      const { holders, before, after, plan } = run(change);
+      const { holders, before, after, plan } = run(change, true);
       const { sharingDomain } = faultTolerance({
         brokers: holders.map((id) => ({
           id,
@@ -170,10 +170,10 @@ Deno.test("a node change separates racks as far as possible, with no needless co
   );
 });
 
-Deno.test("after a node change, no other leader would make a topic or the cluster more even", () => {
+Deno.test("after a rebalance, no other leader would make a topic or the cluster more even", () => {
   fc.assert(
     fc.property(changes, (change) => {
-      const { after } = run(change);
+      const { after } = run(change, true);
       for (const some of Map.groupBy(after, ({ topic }) => topic).values()) {
         for (const { topic, replicas: [leader, ...followers] } of some) {
           for (const id of followers) {
@@ -194,13 +194,13 @@ Deno.test("after a node change, no other leader would make a topic or the cluste
   );
 });
 
-Deno.test("without racks, the brokers' leader counts of a replicated topic differ by at most one", () => {
+Deno.test("without racks, a rebalanced topic's leader counts differ by at most one", () => {
   fc.assert(
     fc.property(changes, (change) => {
       const { holders, after } = run({
         ...change,
         racks: [...change.racks.keys()],
-      });
+      }, true);
       for (const some of Map.groupBy(after, ({ topic }) => topic).values()) {
         const led = holders.map((id) => ledBy(some, id));
         ok(
@@ -212,4 +212,38 @@ Deno.test("without racks, the brokers' leader counts of a replicated topic diffe
     }),
     RUNS,
   );
+});
+
+Deno.test("by default, a node change leaves unrelated replicas and leaders alone", () => {
+  fc.assert(
+    fc.property(changes, (change) => {
+      const newId = change.racks.length - 1;
+      const { holders, after, plan } = run(change, false);
+      const joined = new Set(
+        after.filter(({ replicas }) => replicas.includes(newId)).map((
+          { topic },
+        ) => topic),
+      );
+      for (const { topic, from, to } of plan.moves) {
+        const text = `${topic}: ${from} to ${to}`;
+        const lost = from.filter((id) => !holders.includes(id));
+        const copies = to.filter((id) => id !== newId && !from.includes(id));
+        ok(copies.length <= lost.length, text);
+        if (joined.has(topic)) continue;
+        ok(lost.length > 0, text);
+        ok(to[0] === from[0] || !to.includes(from[0]), text);
+      }
+    }),
+    RUNS,
+  );
+});
+
+Deno.test("by default, a broker in a new rack takes the replicas that share a rack", () => {
+  const { after } = run({
+    ...THIRD_RACK,
+    topics: THIRD_RACK.topics.slice(0, 1),
+  }, false);
+  for (const { replicas } of after.filter(({ topic }) => topic === "t0")) {
+    equal(new Set(replicas.map((id) => THIRD_RACK.racks[id])).size, 3);
+  }
 });
