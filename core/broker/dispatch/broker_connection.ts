@@ -160,7 +160,7 @@ export class BrokerConnection implements ClientConnection {
     return this.#connection.isOpen;
   }
   get isReading(): boolean {
-    return this.#connection.isReading;
+    return this.#connection.isReading && !this.#connection.isReset;
   }
   get closed(): Promise<void> {
     return this.#connection.closed;

@@ -97,7 +97,6 @@ export class ServerConnection {
   #isWatching = false;
   /** The client has closed its side without an error, so it may still read. */
   #mayBeHalfClosed = false;
-  /** A write has shown that the client is gone. */
   #isReset = false;
   #closeReason: string | null = null;
   #successor: ((io: Connection) => void) | null = null;
@@ -137,6 +136,11 @@ export class ServerConnection {
   /** False once no more requests will come, although responses may still be sent. */
   get isReading(): boolean {
     return this.#state === "serving";
+  }
+
+  /** Whether a write has shown that the client is gone. */
+  get isReset(): boolean {
+    return this.#isReset;
   }
 
   /** Whether responses may leave out what is sent from files. */
@@ -262,7 +266,8 @@ export class ServerConnection {
     if (!this.isOpen) return;
     this.#stopReading("closed");
     if (reason !== undefined) this.#closeReason ??= reason;
-    const isClean = this.#responses.isEmpty && this.#closeReason === null;
+    const isClean = this.#responses.isEmpty && this.#closeReason === null &&
+      !this.#isReset;
     this.#responses.close();
     if (this.#successor !== null && isClean) this.#successor(this.#io);
     else this.#io.close();
@@ -330,7 +335,9 @@ export class ServerConnection {
 
   /** What a client sent before it left is still served, since it may include writes with acks=0. The last read ends the connection. */
   #onWriteError({ kind }: HostError): void {
-    if (kind === "reset") this.#isReset = true;
+    // A throttled client's backlog would keep its place for long.
+    const isThrottled = this.#quietUntilMs > this.#server.nowMs();
+    if (kind === "reset" && !isThrottled) this.#isReset = true;
     else this.close();
   }
 
