@@ -88,11 +88,6 @@ export function faultTolerance(
     nodes.flatMap((node) => node.map(({ id }) => [id, node[0].id])),
   );
   const nodeOf = (id: number): string => String(firstIds.get(id) ?? id);
-  const isCrowded = (
-    replicas: readonly number[],
-    keyOf: (id: number) => string,
-    count: number,
-  ) => new Set(replicas.map(keyOf)).size < Math.min(replicas.length, count);
   // A dedicated controller reports no rack, so only its machine shows where it is.
   const hostDomains = new Map(
     brokers.map(({ id, host }) => [host.toLowerCase(), of.get(id)!]),
@@ -149,6 +144,15 @@ export function faultTolerance(
       isCrowded(replicas, (id) => places.nodeOf.get(id) ?? `${id}`, innerCount)
     ),
   };
+}
+
+/** Whether replicas share a place, although `count` places could keep them further apart. */
+export function isCrowded(
+  replicas: readonly number[],
+  placeOf: (id: number) => string,
+  count: number,
+): boolean {
+  return new Set(replicas.map(placeOf)).size < Math.min(replicas.length, count);
 }
 
 /** The two ends of a faulty link cannot continue together, so only one of them counts. */

@@ -2,6 +2,7 @@
 
 import { partitionKey } from "../../client/metadata.ts";
 import { nameList } from "../cli/item_errors.ts";
+import { isCrowded } from "../health/fault_tolerance.ts";
 import type {
   MoveGoal,
   MovePlan,
@@ -41,16 +42,23 @@ export function sharedRackWarning(
   { moves }: MovePlan,
 ): string | null {
   const targets = new Map(moves.map((move) => [partitionKey(move), move.to]));
-  const places = new Map(brokers.map(({ id, place }) => [id, place]));
-  const open = new Set(
-    brokers.filter(({ isLive }) => isLive).map(({ place }) => place),
-  );
-  const crowded = partitions.filter((each) => {
-    const replicas = targets.get(partitionKey(each)) ?? each.replicas;
+  const byId = new Map(brokers.map((broker) => [broker.id, broker]));
+  const live = brokers.filter(({ isLive }) => isLive);
+  const levels = (["place", "node"] as const).map((level) => {
     // An offline broker's rack is unknown, so it counts as a rack of its own.
-    const used = new Set(replicas.map((id) => places.get(id) ?? id));
-    return used.size < Math.min(replicas.length, open.size);
+    const placeOf = (id: number): string =>
+      byId.get(id)?.[level] ?? `broker ${id}`;
+    return { placeOf, count: new Set(live.map(({ id }) => placeOf(id))).size };
   });
+  const crowded = partitions.filter((each) =>
+    levels.some(({ placeOf, count }) =>
+      isCrowded(
+        targets.get(partitionKey(each)) ?? each.replicas,
+        placeOf,
+        count,
+      )
+    )
+  );
   if (crowded.length === 0) return null;
   return `warning: replicas of ${
     nameList(crowded.map(partitionKey))
