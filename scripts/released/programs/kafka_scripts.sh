@@ -7,6 +7,8 @@ kq kafka-topics.sh --zookeeper localhost:2181 --describe --topic orders | tail -
 kq kafka-configs.sh --zookeeper localhost:2181 --alter --topic orders --add-config flush.ms=5
 eventually flush kq kafka-configs.sh --zookeeper localhost:2181 --describe --topic orders
 kq kafka-consumer-groups.sh --reset-offsets --group billing --topic orders --to-earliest --execute
+# The console consumer's own group has a random partition, so both partitions must start with two offsets.
+for group in a b d; do kq offset reset $group --topic orders --to-earliest --execute; done # varies
 kq kafka-console-consumer.sh --topic __consumer_offsets --from-beginning --max-messages 2 --formatter 'kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter' | cut -c 1-18
 kq kafka-consumer-groups.sh --describe --group none
 kq kafka-consumer-groups.sh --delete --group none # varies
