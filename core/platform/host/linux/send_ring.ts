@@ -10,7 +10,7 @@ export const SUBMITTED = 0;
 export const WANTS_REPORT = 1;
 /** The fields that the send thread changes are in another cache line. */
 export const FINISHED = 16;
-export const IS_ASLEEP = 17;
+const IS_ASLEEP = 17;
 
 /** Fields of a slot, as indexes from `fieldsOf`. */
 export const [DESCRIPTOR, SIZE_BYTES, SENT_BYTES, FILE] = [0, 1, 2, 3];
@@ -41,6 +41,27 @@ export class SendRing {
       { length: SLOT_COUNT },
       (_, slot) => data.subarray(slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES),
     );
+  }
+
+  /**
+   * Blocks the send thread until a send is submitted. It may return early.
+   *
+   * The thread waits on the flag that `wake` clears. If it waited on `SUBMITTED`, a late `wake`
+   * for a finished send could leave it asleep with the flag cleared, and nothing would wake it.
+   */
+  sleep(finished: number): void {
+    const { control } = this;
+    Atomics.store(control, IS_ASLEEP, 1);
+    if (Atomics.load(control, SUBMITTED) === finished) {
+      Atomics.wait(control, IS_ASLEEP, 1);
+    }
+  }
+
+  /** Ends a `sleep`. Call it after each change of `SUBMITTED`. */
+  wake(): void {
+    if (Atomics.exchange(this.control, IS_ASLEEP, 0) !== 0) {
+      Atomics.notify(this.control, IS_ASLEEP);
+    }
   }
 }
 

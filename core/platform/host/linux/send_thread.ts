@@ -8,7 +8,6 @@ import {
   fieldsOf,
   FILE,
   FINISHED,
-  IS_ASLEEP,
   NO_FILE,
   SendRing,
   SENT_BYTES,
@@ -20,12 +19,12 @@ import {
 import { sendAtOnce } from "./socket.ts";
 
 const post = connectToMainThread<SharedArrayBuffer, null>((memory) => {
-  const { control, slots } = new SendRing(memory);
+  const ring = new SendRing(memory);
+  const { control, slots } = ring;
   post(null);
   for (let finished = 0;;) {
     if (Atomics.load(control, SUBMITTED) === finished) {
-      Atomics.store(control, IS_ASLEEP, 1);
-      Atomics.wait(control, SUBMITTED, finished);
+      ring.sleep(finished);
       continue;
     }
     const slot = slotOf(finished);

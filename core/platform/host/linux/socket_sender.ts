@@ -13,7 +13,6 @@ import {
   fieldsOf,
   FILE,
   FINISHED,
-  IS_ASLEEP,
   NO_FILE,
   SendRing,
   SENT_BYTES,
@@ -104,9 +103,7 @@ export class SocketSender {
       SUBMITTED,
       this.#submitted = this.#submitted + 1 | 0,
     );
-    if (Atomics.exchange(control, IS_ASLEEP, 0) !== 0) {
-      Atomics.notify(control, SUBMITTED);
-    }
+    ring.wake();
     return true;
   }
 
