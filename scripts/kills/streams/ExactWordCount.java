@@ -65,7 +65,7 @@ public class ExactWordCount {
     var random = new Random(1);
     Map<String, Long> written = new HashMap<>(), counted = new HashMap<>();
     // A duplicate could still follow the last expected count.
-    for (int quietRounds = 0; quietRounds < 10; Thread.sleep(500)) {
+    for (int quietRounds = 0; quietRounds < 10;) {
       boolean isWriting = !Files.exists(stopFile);
       for (int i = 0; isWriting && i < 20; i++) {
         var words = random.ints(5, 0, 200).mapToObj(number -> "w" + number).toList();
@@ -74,7 +74,9 @@ public class ExactWordCount {
           if (error != null) fail("cannot write a line: " + error);
         });
       }
-      for (boolean hasMore = true; hasMore;) {
+      // Polls throughout, because a consumer that sleeps between polls can keep trying a dead leader.
+      long roundEndMs = System.currentTimeMillis() + 500;
+      for (boolean hasMore = true; hasMore || System.currentTimeMillis() < roundEndMs;) {
         var records = consumer.poll(Duration.ofMillis(50));
         hasMore = !records.isEmpty();
         for (var record : records) {

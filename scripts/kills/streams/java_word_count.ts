@@ -36,14 +36,7 @@ export class JavaWordCount implements AsyncDisposable {
     await count.kq(`topic create lines --partitions ${PARTITION_COUNT}`);
     await count.kq("topic create counts --partitions 1");
     await count.kq("config set group words streams.num.standby.replicas=1");
-    // The checker sleeps between polls. If the Java client's backoffs for reconnects and for metadata both end
-    // in each sleep, it keeps trying a dead leader, and never requests metadata from another broker.
-    const checkerFile = `${work}/${CHECKER}.properties`;
-    Deno.writeTextFileSync(
-      checkerFile,
-      `${Deno.readTextFileSync(clientFile)}\nretry.backoff.max.ms=100\n`,
-    );
-    count.#spawn(CHECKER, ["check", checkerFile, `${work}/stop`]);
+    count.#spawn(CHECKER, ["check", clientFile, `${work}/stop`]);
     return count;
   }
 
