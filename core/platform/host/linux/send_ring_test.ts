@@ -3,26 +3,28 @@
 import { strictEqual } from "node:assert/strict";
 import { SendRing, SUBMITTED } from "./send_ring.ts";
 
-/** Whether `sleep` would block, if the main thread runs `meanwhile` just before the wait. */
+/** Whether `sleep` stays blocked, if the main thread acts just before the wait or during it. */
 function blocks(
   ring: SendRing,
   finished: number,
-  meanwhile = () => {},
+  { before = () => {}, during = () => {} } = {},
 ): boolean {
-  const { wait } = Atomics;
-  let isBlocked = false;
+  const { wait, notify } = Atomics;
+  const awaited = new Set<number>();
   Object.assign(Atomics, {
     wait(control: Int32Array, index: number, value: number): void {
-      meanwhile();
-      isBlocked = control[index] === value;
+      before();
+      if (control[index] === value) awaited.add(index);
+      during();
     },
+    notify: (_: Int32Array, index: number) => awaited.delete(index),
   });
   try {
     ring.sleep(finished);
   } finally {
-    Atomics.wait = wait;
+    Object.assign(Atomics, { wait, notify });
   }
-  return isBlocked;
+  return awaited.size > 0;
 }
 
 Deno.test("the send thread sleeps only after it has finished all sends", () => {
@@ -36,5 +38,10 @@ Deno.test("the send thread sleeps only after it has finished all sends", () => {
 Deno.test("a late wake-up for a finished send does not leave the send thread asleep", () => {
   const ring = new SendRing();
   ring.control[SUBMITTED] = 1;
-  strictEqual(blocks(ring, 1, () => ring.wake()), false);
+  strictEqual(blocks(ring, 1, { before: () => ring.wake() }), false);
+});
+
+Deno.test("a wake-up ends the send thread's sleep", () => {
+  const ring = new SendRing();
+  strictEqual(blocks(ring, 0, { during: () => ring.wake() }), false);
 });
