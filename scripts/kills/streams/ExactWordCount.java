@@ -75,8 +75,8 @@ public class ExactWordCount {
         });
       }
       // Polls throughout, because a consumer that sleeps between polls can keep trying a dead leader.
-      long roundEndMs = System.currentTimeMillis() + 500;
-      for (boolean hasMore = true; hasMore || System.currentTimeMillis() < roundEndMs;) {
+      long roundEndNs = System.nanoTime() + 500_000_000;
+      for (boolean hasMore = true; hasMore || System.nanoTime() < roundEndNs;) {
         var records = consumer.poll(Duration.ofMillis(50));
         hasMore = !records.isEmpty();
         for (var record : records) {
