@@ -63,5 +63,5 @@ export function sharedRackWarning(
   return `warning: replicas of ${
     nameList(crowded.map(partitionKey))
   } will still share a rack or machine; ` +
-    "to separate them afterwards, use kq reassign plan";
+    "to separate them afterwards, write a plan with kq reassign plan, and execute it";
 }
