@@ -9,6 +9,7 @@ import {
   ok,
   rejects,
 } from "node:assert/strict";
+import { collectGarbage } from "../../../core/platform/host/deno/garbage.ts";
 import { KERBEROS_MODULE } from "../../../core/platform/security/sasl/jaas_logins.ts";
 import { pause, waitUntil } from "../../../core/testing/wait_until.ts";
 import { FOREIGN_REALM } from "../../harness/environment/kerberos_realm.ts";
@@ -17,6 +18,7 @@ import { BROKER, ignore, KerberosSite, outputOf, run } from "./site.ts";
 
 const LIFETIME_MS = 20_000;
 const LOGIN_COUNT = 10_000;
+const LOGINS_PER_COLLECTION = 400;
 const GROWTH_MAX_MB = 5;
 
 Deno.test("consumers and three nodes outlive three ticket lifetimes", {
@@ -121,6 +123,8 @@ Deno.test(
           ]),
         );
         if (count > LOGIN_COUNT * 0.8) {
+          // This process has a large heap, so V8 may not collect it during a whole measurement.
+          if (count % LOGINS_PER_COLLECTION < 2 * bad.length) collectGarbage();
           lowest = pids.map((pid, index) =>
             Math.min(lowest[index], memoryMb(pid, "VmRSS"))
           );
