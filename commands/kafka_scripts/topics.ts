@@ -1,6 +1,6 @@
 // kafka-topics.sh
 
-import { ensureTopics } from "../../core/tools/topics/ensure_topics.ts";
+import { createOrFindTopics } from "../../core/tools/topics/unconfirmed_results.ts";
 import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
@@ -157,9 +157,13 @@ const ACTIONS = {
       assignments: assignmentsOf(flags),
       configs: Object.fromEntries(parseKeyValues("--config", flags.config)),
     }];
-    const [{ error }] = flags["if-not-exists"]
-      ? await ensureTopics(admin, topics, context.note)
-      : await admin.createTopics(topics);
+    const listed = await admin.listTopics({ includeInternal: true });
+    const [{ error }] = await createOrFindTopics(
+      admin,
+      topics,
+      listed,
+      context.note,
+    );
     if (error === null) return await out.line(`Created topic ${name}.`);
     if (error.errorName !== "TOPIC_ALREADY_EXISTS" || !flags["if-not-exists"]) {
       throw withKeyWords(error, {

@@ -2,6 +2,7 @@
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
+import type { TopicListing } from "../../core/client/admin/types.ts";
 import { REPLICAS_PER_BROKER_MAX } from "./_partition_plan.ts";
 
 /** The current distribution of replicas in a cluster. */
@@ -9,6 +10,8 @@ export interface ReplicaCounts {
   readonly brokerCount: number;
   /** Mean of all brokers, rounded up. */
   readonly perBroker: number;
+  /** All topics, also those that are not counted. */
+  readonly topics: readonly TopicListing[];
 }
 
 /**
@@ -29,7 +32,7 @@ export async function replicaCounts(
     if (!except.has(name)) count += partitionCount * replicationFactor;
   }
   const brokerCount = Math.max(1, nodes.length);
-  return { brokerCount, perBroker: Math.ceil(count / brokerCount) };
+  return { brokerCount, perBroker: Math.ceil(count / brokerCount), topics };
 }
 
 /** Warns if a broker has, or would have, too many partitions. */

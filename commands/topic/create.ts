@@ -1,6 +1,6 @@
 // kq topic create
 
-import { ensureTopics } from "../../core/tools/topics/ensure_topics.ts";
+import { createOrFindTopics } from "../../core/tools/topics/unconfirmed_results.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
@@ -109,10 +109,13 @@ export default command({
         const topics = names.map((name): NewTopic => ({ name, ...shape }));
         // Counted first, because a mutation quota throttles the requests after the change.
         const before = await replicaCounts(admin);
-        const options = { validateOnly: flags["dry-run"] };
-        const created = flags["if-not-exists"]
-          ? await ensureTopics(admin, topics, context.note, options)
-          : await admin.createTopics(topics, options);
+        const created = await createOrFindTopics(
+          admin,
+          topics,
+          before.topics,
+          context.note,
+          { validateOnly: flags["dry-run"] },
+        );
         const perBroker = replicasWith(before, created);
         const items = created.map((topic) =>
           flags["if-not-exists"] &&

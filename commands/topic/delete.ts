@@ -20,6 +20,7 @@ import {
   internalFlags,
   topicsToChange,
 } from "../../core/tools/topics/name_patterns.ts";
+import { deleteOrMissTopics } from "../../core/tools/topics/unconfirmed_results.ts";
 import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
@@ -94,7 +95,7 @@ export default command({
                   ? null
                   : `topic ${name}`
               ),
-              () => admin.deleteTopics(names),
+              () => deleteOrMissTopics(admin, topics, context.note),
               errorsOf,
             );
           return {
