@@ -32,6 +32,8 @@ export class DirectWrites {
   #preemptedBeforeMs = 0;
   #windowEndMs = -Infinity;
   #count = 0;
+  /** The large appends of this window, in units of `SMALL_BYTES`; 0 with a spare core. */
+  #largeCount = 0;
   #hasPeers = false;
   #isRateHigh = false;
   #beganMs = 0;
@@ -39,7 +41,7 @@ export class DirectWrites {
 
   /**
    * @param preemptedMs See `Threads.preemptedMs`.
-   * @param hasSpareCore If not, a large append counts as several small ones.
+   * @param hasSpareCore If not, a large append counts as several small ones toward `HIGH_COUNT`.
    */
   constructor(
     clock: Clock,
@@ -65,11 +67,12 @@ export class DirectWrites {
       this.#setRateHigh(isNext && this.#isCountHigh);
       this.#windowEndMs = nowMs + WINDOW_MS;
       this.#count = 0;
+      this.#largeCount = 0;
       this.#hasPeers = false;
     }
     if (sizeBytes < SMALL_BYTES) this.#count++;
     else if (!this.#hasSpareCore) {
-      this.#count += Math.ceil(sizeBytes / SMALL_BYTES);
+      this.#largeCount += Math.ceil(sizeBytes / SMALL_BYTES);
     }
     if (!this.#isRateHigh && this.#isCountHigh) this.#setRateHigh(true);
     return this.#isRateHigh && nowMs >= this.#suspendedUntilMs;
@@ -88,7 +91,8 @@ export class DirectWrites {
   }
 
   get #isCountHigh(): boolean {
-    return this.#count >= (this.#hasPeers ? HIGH_COUNT_WITH_PEERS : HIGH_COUNT);
+    return this.#count + this.#largeCount >= HIGH_COUNT ||
+      (this.#hasPeers && this.#count >= HIGH_COUNT_WITH_PEERS);
   }
 
   #setRateHigh(isHigh: boolean): void {

@@ -65,3 +65,16 @@ Deno.test("without a spare core, large appends are direct at a high rate too", (
     false,
   ]);
 });
+
+Deno.test("a follower's large appends stay on the writer thread at a moderate rate", () => {
+  let nowMs = 0;
+  const clock = { ...systemHost.clock, monotonicMs: () => nowMs };
+  const direct = new DirectWrites(clock, () => 0, false);
+  const run = (sizeBytes: number) =>
+    Array.from({ length: 800 }, () => {
+      nowMs += 2.5;
+      direct.noteReplication();
+      return direct.begin(sizeBytes);
+    }).includes(true);
+  deepStrictEqual([run(128_000), run(1000)], [false, true]);
+});
