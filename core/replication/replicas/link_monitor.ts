@@ -23,7 +23,7 @@ import {
 } from "../metadata/link_faults.ts";
 
 /** How long a link must work before it is trusted again. */
-const RECOVERY_MS = MINUTE_MS;
+export const RECOVERY_MS = MINUTE_MS;
 /** Two heartbeat timeouts. After a pause, a report is out of date until its sender has reconnected. */
 const CUT_TICKS = 12;
 /** In `RECOVERY_MS`, from both ends. A link that loses 5% of its packets has about one. */

@@ -10,6 +10,7 @@
 // see the files beside. With every tenth seed, the clients are a tenant (tenancy.ts).
 
 import { sleep } from "../../../platform/host/host.ts";
+import { RECOVERY_MS } from "../../../replication/replicas/link_monitor.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";
 import { BUSY_THREADS } from "../../sim/threads.ts";
 import { SimLoop } from "../../sim/loop.ts";
@@ -358,10 +359,24 @@ class ClusterStory {
       sim.disk.clearFaults();
       sim.disk.capacityBytes = Infinity;
     }
-    await this.#until(() => {
+    const isWell = (): boolean => {
       this.#raise(1);
       return this.#isWell;
-    }, "not all is led and in sync");
+    };
+    // A link that has failed repeatedly keeps one end out of the ISRs until it has worked for a while.
+    const trustedMs = this.#loop.nowMs + RECOVERY_MS;
+    while (!isWell() && this.#hasLossyLink && this.#loop.nowMs < trustedMs) {
+      await this.#wait(20);
+    }
+    await this.#until(isWell, "not all is led and in sync");
+  }
+
+  get #hasLossyLink(): boolean {
+    return this.#brokers.some(({ running }) =>
+      running?.broker.heartbeats.links.faults.some(({ kind }) =>
+        kind === "lossy"
+      )
+    );
   }
 
   get #isWell(): boolean {
