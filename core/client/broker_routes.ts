@@ -46,8 +46,7 @@ export class BrokerRoutes {
     settings: ClientSettings,
     metadata: () => ClusterMetadata,
   ) {
-    const { tunnel } = settings;
-    this.host = tunnel === undefined ? host : tunneledHost(host, tunnel);
+    this.host = tunneledHost(host, settings.tunnel);
     this.#settings = settings;
     this.#metadata = metadata;
   }

@@ -71,8 +71,12 @@ export function tunnelAdvice(
     : `for a tunnel, ${tunnel === undefined ? "pass" : "add"} ${options}`;
 }
 
-/** A host whose connections use the tunnel. */
-export function tunneledHost(host: ClientHost, tunnel: Tunnel): ClientHost {
+/** A host whose connections use the tunnel, if there is one. */
+export function tunneledHost(
+  host: ClientHost,
+  tunnel: Tunnel | undefined,
+): ClientHost {
+  if (tunnel === undefined) return host;
   const connect = (address: Address, options: ConnectOptions = {}) =>
     connectThrough(host, tunnel, address, options);
   return { ...host, net: { connect } };

@@ -21,16 +21,19 @@ export interface BrokerPlaces {
   readonly nodeOf: ReadonlyMap<number, string>;
 }
 
-/** What decides a broker's failure domain. */
-export interface PlacedBroker {
-  readonly id: number;
-  readonly rack: string | null;
-  readonly machine?: string;
-  readonly endpoints: readonly {
-    readonly host: string;
-    readonly port: number;
-  }[];
+interface Endpoint {
+  readonly host: string;
+  readonly port: number;
 }
+
+/** What decides a broker's failure domain. A client knows only one of its endpoints. */
+export type PlacedBroker =
+  & {
+    readonly id: number;
+    readonly rack: string | null;
+    readonly machine?: string;
+  }
+  & (Endpoint | { readonly endpoints: readonly Endpoint[] });
 
 export function placesOf(brokers: readonly PlacedBroker[]): BrokerPlaces {
   const byId = (keyOf: (broker: PlacedBroker) => string) =>
@@ -94,12 +97,18 @@ export function nodesOf<T extends PlacedBroker>(brokers: readonly T[]): T[][] {
 /** The address and id of the node's first broker. Ids alone could match by chance. */
 export function nodeKey(broker: PlacedBroker): string {
   const index = Math.floor(broker.id / BROKER_ID_STEP);
-  const firstPort = Math.min(...broker.endpoints.map(({ port }) => port)) -
+  const firstPort = Math.min(...endpointsOf(broker).map(({ port }) => port)) -
     index * PORT_STEP;
   return `${hostsOf(broker)} ${firstPort} ${broker.id % BROKER_ID_STEP}`;
 }
 
-function hostsOf({ endpoints }: PlacedBroker): string {
-  const hosts = new Set(endpoints.map(({ host }) => host.toLowerCase()));
+function hostsOf(broker: PlacedBroker): string {
+  const hosts = new Set(
+    endpointsOf(broker).map(({ host }) => host.toLowerCase()),
+  );
   return [...hosts].sort().join();
+}
+
+function endpointsOf(broker: PlacedBroker): readonly Endpoint[] {
+  return "endpoints" in broker ? broker.endpoints : [broker];
 }

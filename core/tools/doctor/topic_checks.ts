@@ -25,8 +25,7 @@ export const topicChecks: readonly Check[] = [{
   name: "replication",
   ofCluster: ({ topics, brokers }) => {
     // A second replica on the same node would share its disks.
-    const nodeCount =
-      nodesOf(brokers.map((each) => ({ ...each, endpoints: [each] }))).length;
+    const nodeCount = nodesOf(brokers).length;
     const alter = `kq topic alter --replication-factor ${
       Math.min(nodeCount, 3)
     }`;

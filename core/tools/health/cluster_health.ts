@@ -241,13 +241,13 @@ export function lacksThirdVoter(
   { brokers, voters }: Pick<ClusterHealth, "brokers" | "voters">,
 ): boolean {
   return voters.length === 2 &&
-    nodesOf(brokers.map((each) => ({ ...each, endpoints: [each] }))).length > 2;
+    nodesOf(brokers).length > 2;
 }
 
 /** By broker id, the node's id, for nodes with several brokers. */
 function sharedNodeIds(brokers: readonly ClusterNode[]): Map<number, number> {
   return new Map(
-    nodesOf(brokers.map((each) => ({ ...each, endpoints: [each] })))
+    nodesOf(brokers)
       .filter((node) => node.length > 1)
       .flatMap((node) => node.map(({ id }) => [id, node[0].id])),
   );

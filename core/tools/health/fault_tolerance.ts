@@ -79,14 +79,13 @@ export function faultTolerance(
     readonly blocked?: readonly BlockedVoter[];
   },
 ): FaultTolerance {
-  const placed = brokers.map((each) => ({ ...each, endpoints: [each] }));
-  const places = placesOf(placed);
-  const kind = hasMachineInSeveralRacks(placed) ? "machine" : places.kind;
+  const places = placesOf(brokers);
+  const kind = hasMachineInSeveralRacks(brokers) ? "machine" : places.kind;
   // Placement may treat the nodes of one host as machines, but they fail together.
   const of = kind === "rack"
     ? places.of
-    : new Map(placed.map((each) => [each.id, machineOf(each)]));
-  const nodes = nodesOf(placed);
+    : new Map(brokers.map((each) => [each.id, machineOf(each)]));
+  const nodes = nodesOf(brokers);
   const firstIds = new Map(
     nodes.flatMap((node) => node.map(({ id }) => [id, node[0].id])),
   );

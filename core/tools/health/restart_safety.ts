@@ -17,7 +17,7 @@ export interface NodeRestart extends ClusterNode {
 }
 
 export function nodeRestarts(health: ClusterHealth): NodeRestart[] {
-  return nodesOf(health.brokers.map((each) => ({ ...each, endpoints: [each] })))
+  return nodesOf(health.brokers)
     .map((node) => {
       const ids = node.map(({ id }) => id);
       return { ...node[0], ids, ...impactOf(ids, health) };

@@ -77,7 +77,7 @@ export async function probeBrokers(
   const cutOff = new Set<number>();
   const unresponsive = new Set<number>();
   const { host, settings: { tunnel } } = admin.cluster;
-  const { net } = tunnel === undefined ? host : tunneledHost(host, tunnel);
+  const { net } = tunneledHost(host, tunnel);
   const isListening = (address: Address): Promise<boolean> =>
     net.connect(address, { timeoutMs })
       .then((io) => (io.close(), true), () => false);

@@ -160,9 +160,7 @@ function brokersOf(
   nodes: readonly ClusterNode[],
   logDirs: readonly BrokerLogDirs[],
 ): PlannedBroker[] {
-  const places = placesOf(
-    nodes.map((node) => ({ ...node, endpoints: [node] })),
-  );
+  const places = placesOf(nodes);
   return nodes.map(({ id }) => ({
     id,
     place: places.of.get(id)!,
