@@ -110,7 +110,7 @@ Deno.test("streams reset rejects a file that goes beyond --input-topics, and war
     await site.kq(`${reset} t`, "t,0,0");
   }));
 
-Deno.test("streams reset accepts an export that has a repartition topic", () =>
+Deno.test("streams reset accepts an export that has a repartition topic, also after it has deleted that topic", () =>
   withGroup(async (site) => {
     await site.write("g-totals-repartition", ["one"]);
     await site.kq(
@@ -118,12 +118,14 @@ Deno.test("streams reset accepts an export that has a repartition topic", () =>
     );
     const saved = await site.kq("offset export g");
     equal(saved.length, 2);
-    await site.kq("offset reset g --all-topics --to-latest --execute");
-    await site.kq(
-      "streams reset g --from-file - --execute --input-topics t",
-      saved.join("\n"),
-    );
-    deepEqual(await site.kq("offset export g"), ["t,0,0"]);
+    for (const flags of [" --input-topics t", " --input-topics t", ""]) {
+      await site.kq("offset reset g --all-topics --to-latest --execute");
+      await site.kq(
+        `streams reset g --from-file - --execute${flags}`,
+        saved.join("\n"),
+      );
+      deepEqual(await site.kq("offset export g"), ["t,0,0"]);
+    }
   }));
 
 testBothWays(

@@ -105,20 +105,30 @@ export default command({
     }, context.host.clock.wallMs());
     if (target.kind === "expression") noteMoment(context, target.expression);
     const file = flags["from-file"];
-    const offsets = file === undefined
+    const lines = file === undefined
       ? null
       : await readOffsetFile(context, file, [application]);
     return await withAdmin(context, flags, async (admin) => {
+      const existing = (await admin.listTopics({ includeInternal: true })).map((
+        { name },
+      ) => name);
       const own = await ownTopics(
         admin,
         application,
+        existing,
         listed(flags["internal-topics"]),
       );
+      // An earlier reset may have deleted a repartition topic that the export names.
+      const offsets = lines?.filter(({ topic }) =>
+        existing.includes(topic) || !isTopicOf(application, topic)
+      ) ?? null;
       const classic = await admin.describeMembers(application);
       const streamsGroup = classic.state === "Dead"
         ? await findStreamsGroup(admin, application)
         : null;
-      if (!flags.live) rejectRunning(application, classic.members);
+      if (!flags.live) {
+        rejectRunning(application, classic.members);
+      }
       if (streamsGroup !== null) {
         context.note(
           "note: the streams group keeps its topology; to change the topology after the reset, " +
@@ -143,7 +153,9 @@ export default command({
         const named = new Set(inputs.map(partitionKey));
         const covered = new Set([
           ...between,
-          ...filed.map(({ topic }) => topic),
+          ...filed.map(({ topic }) =>
+            topic
+          ),
         ]);
         if (
           !filed.every((each) => named.has(partitionKey(each)))
@@ -232,11 +244,10 @@ function rejectRunning(
 async function ownTopics(
   admin: Admin,
   application: string,
+  existing: readonly string[],
   wanted: readonly string[],
 ): Promise<readonly string[]> {
-  const topics = (await admin.listTopics({ includeInternal: true })).map((
-    { name },
-  ) => name).filter((name) => isTopicOf(application, name));
+  const topics = existing.filter((name) => isTopicOf(application, name));
   const foreign = wanted.find((name) => !topics.includes(name));
   if (foreign !== undefined) {
     throw new UsageError(
