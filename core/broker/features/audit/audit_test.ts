@@ -391,3 +391,20 @@ Deno.test("aborts, compactions, backup claims and denied undeletes are audited, 
       "User:alice trash.undelete a-t b-t TOPIC_AUTHORIZATION_FAILED",
     ]);
   }));
+
+Deno.test("a deletion that the broker's setting forbids is audited with its topic", () =>
+  withTenants(
+    1,
+    { ...ENABLED, "delete.topic.enable": "false" },
+    async (world) => {
+      await world.must("admin", "topic create t");
+      notEqual((await world.kq("admin", "topic delete t --yes")).exitCode, 0);
+      const deletions = (await eventsOf(world)).filter(({ action }) =>
+        action === "topic.delete"
+      );
+      deepEqual(deletions.map(({ resource, result }) => [resource, result]), [[
+        "t",
+        "TOPIC_DELETION_DISABLED",
+      ]]);
+    },
+  ));

@@ -17,6 +17,7 @@ import {
   deleteRecordsResponse,
 } from "../../../platform/wire/kafka/messages/delete_records.ts";
 import {
+  type DeleteTopicsRequest,
   deleteTopicsRequest,
   deleteTopicsResponse,
 } from "../../../platform/wire/kafka/messages/delete_topics.ts";
@@ -84,23 +85,28 @@ export const TOPIC_ROWS: readonly AuditRow[] = [
         }
       },
   ),
-  auditRow(
-    "topic.delete",
-    [deleteTopicsRequest, deleteTopicsResponse],
-    (_, { broker: { cluster: { image } } }) =>
-      function* ({ responses }) {
-        for (const { name, topicId = "", errorCode } of responses) {
-          const topic = name
-            ? image.topics.get(name)
-            : image.topicsById.get(topicId);
-          yield {
-            resource: topic?.name ?? name ?? topicId,
-            before: topicValues(topic),
-            errorCode,
-          };
-        }
-      },
-  ),
+  {
+    ...auditRow(
+      "topic.delete",
+      [deleteTopicsRequest, deleteTopicsResponse],
+      (_, { broker: { cluster: { image } } }) =>
+        function* ({ responses }) {
+          for (const { name, topicId = "", errorCode } of responses) {
+            const topic = name
+              ? image.topics.get(name)
+              : image.topicsById.get(topicId);
+            yield {
+              resource: topic?.name ?? name ?? topicId,
+              before: topicValues(topic),
+              errorCode,
+            };
+          }
+        },
+    ),
+    attempted: ({ topicNames, topics }: DeleteTopicsRequest) =>
+      [...topicNames, ...topics.map(({ name, topicId }) => name ?? topicId)]
+        .map((resource) => ({ resource })),
+  },
   auditRow("topic.partitions", [
     createPartitionsRequest,
     createPartitionsResponse,
