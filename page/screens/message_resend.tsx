@@ -1,4 +1,4 @@
-// Sends one record again. The broker's copy is sent, so it does not matter how the page shows it.
+// Sends one record again, with `kq queue redrive`. That reads it from the broker, so it does not matter how the page shows it.
 
 import { Action } from "../parts/action.tsx";
 import { Field, useFields } from "../parts/form.tsx";

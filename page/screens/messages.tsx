@@ -1,6 +1,7 @@
 // Browses, searches, follows and exports a topic's records.
 
 import { Fragment } from "preact";
+import { useEffect, useState } from "preact/hooks";
 import { count, moment, visible } from "../format.ts";
 import { Badge, Heading } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
@@ -13,6 +14,7 @@ import { Resend } from "./message_resend.tsx";
 import { Pages } from "./message_pages.tsx";
 
 export interface Message {
+  readonly topic: string;
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
@@ -26,6 +28,8 @@ export interface Message {
 }
 
 const TOPICS_OFFERED = 30;
+/** A slow registry delays the records by at most this long. */
+const SUBJECTS_WAIT_MS = 1000;
 
 const textOf = (payload: Payload) =>
   typeof payload === "string" ? payload : null;
@@ -67,15 +71,20 @@ export function Messages({ params }: { params: Params }) {
     { command: "schema list" },
     "once",
   );
-  const hasSchema = subjects.rows.some(({ subject }) =>
-    subject === `${params.topic}-value` || subject === `${params.topic}-key`
+  const [hasWaited, setHasWaited] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setHasWaited(true), SUBJECTS_WAIT_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  const encoded = ["key", "value"].filter((part) =>
+    subjects.rows.some(({ subject }) => subject === `${params.topic}-${part}`)
   );
-  const search = searchOf(params, hasSchema);
+  const search = searchOf(params, encoded.length > 0);
   const start = startOf(search);
   const topics = useCall<{ name: string }>({ command: "topic list" }, "once")
     .rows.map(({ name }) => name);
   const found = useCall<Message>(
-    subjects.exitCode === null ? null : callOf(search),
+    subjects.exitCode !== null || hasWaited ? callOf(search) : null,
     start === "live" ? "tail" : "once",
   );
   const isRunning = found.call !== null && found.exitCode === null;
@@ -99,7 +108,8 @@ export function Messages({ params }: { params: Params }) {
         type="button"
         disabled={rows.length === 0}
         title={`For kq produce TOPIC -i ndjson${
-          search.decode && " --encode value"
+          search.decode &&
+          ` --encode ${encoded.length > 1 ? "both" : encoded[0] ?? "value"}`
         }`}
         onClick={() => save(`${search.topic}.ndjson`, found.lines)}
       >
@@ -133,7 +143,7 @@ export function Messages({ params }: { params: Params }) {
             <>
               {detailOf(row)}
               <Resend
-                topic={search.topic}
+                topic={row.topic}
                 partition={row.partition}
                 offset={row.offset}
               />
