@@ -126,6 +126,11 @@ Deno.test("streams reset accepts an export that has a repartition topic, also af
       );
       deepEqual(await site.kq("offset export g"), ["t,0,0"]);
     }
+    const onlyDeleted = await site.attempt(
+      "streams reset g --from-file - --execute",
+      "g-totals-repartition,0,0",
+    );
+    equal(onlyDeleted.exitCode, 4);
   }));
 
 testBothWays(

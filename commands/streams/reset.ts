@@ -109,26 +109,18 @@ export default command({
       ? null
       : await readOffsetFile(context, file, [application]);
     return await withAdmin(context, flags, async (admin) => {
-      const existing = (await admin.listTopics({ includeInternal: true })).map((
-        { name },
-      ) => name);
       const own = await ownTopics(
         admin,
         application,
-        existing,
         listed(flags["internal-topics"]),
       );
-      // An earlier reset may have deleted a repartition topic that the export names.
-      const offsets = lines?.filter(({ topic }) =>
-        existing.includes(topic) || !isTopicOf(application, topic)
-      ) ?? null;
+      const offsets = lines &&
+        await withoutDeletedTopics(context, admin, application, lines);
       const classic = await admin.describeMembers(application);
       const streamsGroup = classic.state === "Dead"
         ? await findStreamsGroup(admin, application)
         : null;
-      if (!flags.live) {
-        rejectRunning(application, classic.members);
-      }
+      if (!flags.live) rejectRunning(application, classic.members);
       if (streamsGroup !== null) {
         context.note(
           "note: the streams group keeps its topology; to change the topology after the reset, " +
@@ -153,9 +145,7 @@ export default command({
         const named = new Set(inputs.map(partitionKey));
         const covered = new Set([
           ...between,
-          ...filed.map(({ topic }) =>
-            topic
-          ),
+          ...filed.map(({ topic }) => topic),
         ]);
         if (
           !filed.every((each) => named.has(partitionKey(each)))
@@ -240,14 +230,38 @@ function rejectRunning(
   );
 }
 
+/** Skips the lines for repartition topics that an earlier reset has deleted, unless the file has no others. */
+async function withoutDeletedTopics<Line extends TopicPartition>(
+  context: CommandContext,
+  admin: Admin,
+  application: string,
+  lines: readonly Line[],
+): Promise<readonly Line[]> {
+  const internal = [...new Set(lines.map(({ topic }) => topic))].filter((
+    name,
+  ) => isTopicOf(application, name));
+  const deleted = (await admin.describeTopics(internal))
+    .filter(({ error }) => error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION")
+    .map(({ name }) => name);
+  const kept = lines.filter(({ topic }) => !deleted.includes(topic));
+  if (deleted.length === 0 || kept.length === 0) return lines;
+  context.note(
+    `note: skipping the lines for internal topics that do not exist: ${
+      deleted.join(", ")
+    }`,
+  );
+  return kept;
+}
+
 /** Excludes the topics of a group with a longer name, such as words-v2 beside words. */
 async function ownTopics(
   admin: Admin,
   application: string,
-  existing: readonly string[],
   wanted: readonly string[],
 ): Promise<readonly string[]> {
-  const topics = existing.filter((name) => isTopicOf(application, name));
+  const topics = (await admin.listTopics({ includeInternal: true })).map((
+    { name },
+  ) => name).filter((name) => isTopicOf(application, name));
   const foreign = wanted.find((name) => !topics.includes(name));
   if (foreign !== undefined) {
     throw new UsageError(
