@@ -14,13 +14,16 @@ import {
 } from "../../core/tools/cli/item_errors.ts";
 import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
-import type { Admin, ItemResult } from "../../core/client/admin.ts";
+import type { Admin } from "../../core/client/admin.ts";
 import { purgeFromTrash } from "./_trash.ts";
 import {
   internalFlags,
   topicsToChange,
 } from "../../core/tools/topics/name_patterns.ts";
-import { deleteOrMissTopics } from "../../core/tools/topics/unconfirmed_results.ts";
+import {
+  deleteOrMissTopics,
+  type DeletionResult,
+} from "../../core/tools/topics/unconfirmed_results.ts";
 import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
@@ -137,12 +140,17 @@ export default command({
 async function purge(
   admin: Admin,
   effects: Effects,
-  results: readonly ItemResult[],
+  results: readonly DeletionResult[],
   isDryRun: boolean,
 ): Promise<string[]> {
   const names = results.filter(({ error }) =>
     error === null || error.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
   ).map(({ name }) => name);
+  // Without a quorum, the purge would time out even if it had nothing to do.
+  if (
+    results.some(({ isUnconfirmed }) => isUnconfirmed) &&
+    (await purgeFromTrash(admin, names, true)).length === 0
+  ) return [];
   return await effects.track(
     names.map((name) => `${name} in the trash`),
     () => purgeFromTrash(admin, names, isDryRun),

@@ -41,5 +41,6 @@ Deno.test("without a quorum, the deletion of a missing topic warns and keeps its
     {
       "topic delete --yes": 4,
       "topic delete --yes --if-exists": 0,
+      "topic delete --yes --if-exists --purge": 0,
     },
   ));

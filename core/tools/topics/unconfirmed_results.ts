@@ -43,12 +43,17 @@ export async function createOrFindTopics(
   }));
 }
 
+export interface DeletionResult extends ItemResult {
+  /** Whether the result comes from a broker's own copy of the metadata. */
+  readonly isUnconfirmed?: boolean;
+}
+
 /** @param described The topics, as a broker described them before the request. */
 export async function deleteOrMissTopics(
   admin: Admin,
   described: readonly ItemResult[],
   note: Note,
-): Promise<ItemResult[]> {
+): Promise<DeletionResult[]> {
   const names = described.map(({ name }) => name);
   const deleting = admin.deleteTopics(names);
   const areMissing = described.every(({ error }) =>
@@ -56,7 +61,11 @@ export async function deleteOrMissTopics(
   );
   if (!areMissing || !await hasTimedOut(deleting)) return await deleting;
   warn(note, `does not list ${nameList(names)}`);
-  return described.map(({ name, error }) => ({ name, error }));
+  return described.map(({ name, error }) => ({
+    name,
+    error,
+    isUnconfirmed: true,
+  }));
 }
 
 async function hasTimedOut(
