@@ -1,6 +1,6 @@
 // Two teams move from a live Apache Kafka 4.4 to kq, each with its own mirror, and the second after
 // a rehearsal. librdkafka must find no difference that kq did not name.
-// Needs Java, Maven and kcat. Ends with `N passed, N failed, N skipped`.
+// Needs Java and Maven. Ends with `N passed, N failed, N skipped`.
 //
 // usage: scripts/deno run -A scripts/conformance/migration/teams.ts
 
@@ -13,6 +13,7 @@ import {
   startKafka,
   startKq,
 } from "../../harness/brokers/single_broker.ts";
+import { debianTool } from "../../harness/install/install.ts";
 import {
   KAFKA_4,
   requireKafkaClassPath,
@@ -31,6 +32,7 @@ const SETTINGS = {
   "transaction.state.log.num.partitions": "1",
 };
 
+const kcatPath = await debianTool("kcat");
 const work = await Deno.makeTempDir({ prefix: "kq-teams-" });
 const ports = [freePort(), freePort()];
 const [kafka, kq] = ports.map((port) => `127.0.0.1:${port}`);
@@ -38,7 +40,7 @@ const processes: ManagedProcess[] = [];
 let recordCount = 0;
 
 function kcat(address: string, line: string, input = ""): string[] {
-  return execFileSync("kcat", ["-q", "-b", address, ...line.split(" ")], {
+  return execFileSync(kcatPath, ["-q", "-b", address, ...line.split(" ")], {
     input,
     encoding: "utf8",
     stdio: "pipe",
