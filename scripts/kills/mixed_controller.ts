@@ -154,6 +154,11 @@ async function killAndStart(
   );
 }
 
+/** The epoch of the controller that last wrote a partition's state. */
+function controllerEpochOf(state: object): number {
+  return (state as { readonly controller_epoch: number }).controller_epoch;
+}
+
 /** A controller that is elected after a leader's return has not seen it go offline. */
 async function returnUnseen(broker: ClusterBroker): Promise<void> {
   const before = await existingStates(cluster, KEPT);
@@ -163,8 +168,11 @@ async function returnUnseen(broker: ClusterBroker): Promise<void> {
   });
   await waitUntil(
     async () =>
-      (await existingStates(cluster, KEPT)).every(({ leader_epoch }, index) =>
-        leader_epoch > before[index].leader_epoch
+      (await existingStates(cluster, KEPT)).every((state, index) =>
+        state.leader_epoch > before[index].leader_epoch ||
+        // After a slow restart, a leader removes this follower from its ISR first, in the same leader epoch.
+        (before[index].leader !== broker.id &&
+          controllerEpochOf(state) > controllerEpochOf(before[index]))
       ),
     `new leader epoch after the return of ${broker.name}`,
   );
