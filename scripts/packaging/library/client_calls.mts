@@ -131,6 +131,10 @@ async function groups(): Promise<void> {
   equal((await member.committed([place]))[0].offset, 1);
   equal(member.groupMetadata().groupId, "g");
   ok(Array.isArray(member.obstacles()));
+  member.pause([place]);
+  member.resume([{ ...place, partition: 9 }, place]);
+  member.seek(place, 0);
+  await until(async () => (await member.poll(100)).length > 0);
   member.wakeup();
   member.requestRejoin();
   await until(async () => await member.poll(100) && assignedCount > 1);
