@@ -540,9 +540,9 @@ test("a corrupt or newer manifest is an error, not an older state", async (world
     4,
     /in the backup \(kq backup list --topics/,
   );
-  write(world, files(world, "backups")[0], "kq-backup 3 ");
-  await fails(a.attempt(CREATE), 1, /has backup format 3, .* upgrade kq/);
-  await fails(b.attempt(RESTORE), 1, /has backup format 3, .* upgrade kq/);
+  write(world, files(world, "backups")[0], "kq-backup 4 ");
+  await fails(a.attempt(CREATE), 1, /has backup format 4, .* upgrade kq/);
+  await fails(b.attempt(RESTORE), 1, /has backup format 4, .* upgrade kq/);
 });
 
 test("a recreated topic and a new cluster never continue old data", async (world) => {

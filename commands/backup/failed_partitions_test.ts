@@ -1,17 +1,31 @@
 // One partition's trouble stops only that partition, and an undeleted topic is not uploaded again.
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { commands } from "../mod.ts";
+import { decodeUtf8Lossy } from "../../core/platform/base/bytes.ts";
+import { readWhole } from "../../core/platform/host/replace_file.ts";
+import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import {
   type MirrorWorld,
   values,
   withSites,
 } from "../../core/testing/fixtures/mirror_world.ts";
+import { run } from "../../core/tools/cli/run.ts";
 
 const CREATE = "backup create --to /b --retry-timeout 20s";
 
 async function saved(world: MirrorWorld, topic: string): Promise<string[]> {
   const { stdout } = await world.kq(`consume ${topic} --backup /b`);
   return stdout.split("\n").slice(0, -1);
+}
+
+/** The format version of each manifest, oldest first. */
+function formatVersions({ user: { host: { disk } } }: MirrorWorld): number[] {
+  return disk.list("/b/backups").sort().map((name) =>
+    Number(
+      decodeUtf8Lossy(readWhole(disk, `/b/backups/${name}`)!).split(" ")[1],
+    )
+  );
 }
 
 Deno.test("an outage of tiered storage holds back only a partition that needs it", () =>
@@ -57,6 +71,7 @@ Deno.test("an outage of tiered storage holds back only a partition that needs it
       listed.map(({ complete }: { complete: boolean }) => complete),
       [true, true, false],
     );
+    deepEqual(formatVersions(world), [1, 1, 3]);
     match((await world.kq("backup list --from /b")).stdout, /COMPLETE/);
     const missing = RegExp(
       `newest records of archive-0; the last complete backup is --backup-id ${
@@ -149,6 +164,26 @@ Deno.test("an offline partition is skipped, unless that could tear a transaction
     await world.sleep(5000);
     await a.start([2]);
     equal((await waiting).exitCode, 0);
+  }));
+
+Deno.test("a follower's backups have a format that earlier releases reject only while they are incomplete", () =>
+  withSites({ brokerCount: 3 }, async (world) => {
+    const { a } = world;
+    await a.kq("topic create t --replica-assignment 1,3");
+    await a.write("t", ["a"], "-p 1");
+    const process = new FakeProcess();
+    const following = run(
+      `${CREATE} --follow --interval 1s -b ${a.bootstrap}`.split(" "),
+      { host: world.user.host, process, table: commands },
+    );
+    await world.sleep(5000);
+    a.machines[2].crash("kill");
+    await a.write("t", ["b"], "-p 0");
+    await world.until(() => formatVersions(world).at(-1) === 3);
+    await a.start([2]);
+    await world.until(() => formatVersions(world).at(-1) === 2);
+    process.signal("SIGTERM");
+    equal(await following, 0, process.stderr);
   }));
 
 Deno.test("a backup that a partition prevents gives up, although other partitions get records", () =>

@@ -12,10 +12,12 @@ import { encodeHex } from "../../../platform/base/bytes.ts";
 import { HOUR_MS } from "../../../platform/base/units.ts";
 import type { ClientHost } from "../../../platform/host/host.ts";
 import { CorruptBackupError } from "../errors.ts";
+import { isComplete } from "../incomplete_backups.ts";
 import { RetryError } from "../../transfer/retries.ts";
 import {
   backupId,
   type BackupState,
+  type FormatVersion,
   type FormerTopic,
   type Manifest,
   numberedName,
@@ -232,16 +234,21 @@ export class Publisher {
     this.#newestMs = timeMs;
     const id = backupId(timeMs, this.#runId);
     const next = this.#comparable(manifest);
+    const isIncomplete = !manifest.topics.every(isComplete);
     if (this.#published === null) {
       const { formerTopics, series } = next;
       await this.#write(
         MANIFESTS + id,
         { ...manifest, formerTopics, series, timeMs },
-        1,
+        isIncomplete ? 3 : 1,
       );
     } else {
       const parts = this.#chain.add(next, timeMs);
-      await this.#write(MANIFESTS + id, { timeMs, parts }, 2);
+      await this.#write(
+        MANIFESTS + id,
+        { timeMs, parts },
+        isIncomplete ? 3 : 2,
+      );
     }
     this.#published = next;
     this.#newest = { id, manifest: next };
@@ -307,7 +314,11 @@ export class Publisher {
       .every((id) => id < previousId || MANIFESTS + id === key);
   }
 
-  async #write(key: string, state: object, version: 1 | 2): Promise<void> {
+  async #write(
+    key: string,
+    state: object,
+    version: FormatVersion,
+  ): Promise<void> {
     // Copying continues meanwhile, so the state is serialized before the flush.
     const json = JSON.stringify(state);
     await this.packs.flush();

@@ -9,8 +9,13 @@ import { sum } from "../../../platform/base/sum.ts";
 import { KIB, MIB } from "../../../platform/base/units.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
 
-/** Only documents that need version 2 have it: manifests in parts, and move tables. */
-export const FORMAT_VERSION = 2;
+/**
+ * A document has the lowest version that it needs. Manifests in parts and move tables need 2.
+ * Incomplete backups need 3, because a release that takes one for complete would prune the last
+ * complete backup.
+ */
+export type FormatVersion = 1 | 2 | 3;
+export const FORMAT_VERSION: FormatVersion = 3;
 
 export const PACK_BYTES = 8 * MIB;
 /** A restore reads each extent with one request. Two fit a pack, encrypted or not. */

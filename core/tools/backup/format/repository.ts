@@ -34,6 +34,7 @@ import {
   type Blob,
   type Checkpoint,
   FORMAT_VERSION,
+  type FormatVersion,
   type IndexEntry,
   type IndexPage,
   type Manifest,
@@ -112,7 +113,7 @@ export class Repository {
     return this.store.url;
   }
 
-  /** The ids of the complete backups, oldest first. */
+  /** The ids of the finished backups, oldest first. */
   async listBackups(): Promise<string[]> {
     return (await this.#names(MANIFESTS)).filter((id) => timeOfId(id) !== null);
   }
@@ -217,7 +218,7 @@ export class Repository {
   async writeDocument(
     key: string,
     json: string,
-    version: 1 | 2 = 1,
+    version: FormatVersion = 1,
   ): Promise<void> {
     const packed = packJson(json);
     const body = this.key?.encrypt(key, packed) ?? packed;
