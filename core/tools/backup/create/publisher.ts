@@ -225,7 +225,7 @@ export class Publisher {
   }
 
   /**
-   * Returns the backup's id. A run's first manifest is complete by itself. Later ones are
+   * Returns the backup's id. A run's first manifest is self-contained. Later ones are
    * stored in parts, and need a checkpoint.
    */
   async writeManifest(manifest: Manifest): Promise<string> {
