@@ -207,7 +207,10 @@ async function topics(): Promise<void> {
   succeeded(await admin.deleteTopics(["c"]));
   await until(isDeleted);
   equal((await admin.undeleteTopic("c")).name, "c");
-  succeeded(await admin.deleteTopics(["n"]));
+  const [{ error }] = await admin.deleteTopics(["n"]);
+  equal(kq.outcomeOf(error), "done");
+  const [{ error: repeated }] = await admin.deleteTopics(["n"]);
+  equal(kq.outcomeOf(repeated), "not-done");
   await until(async () => (await admin.purgeDeletedTopics(["n"])).length > 0);
 }
 
