@@ -364,11 +364,13 @@ class ClusterStory {
       return this.#isWell;
     };
     // A link that has failed repeatedly keeps one end out of the ISRs until it has worked for a while.
+    // Its last failure may only be counted when it responds again.
     const trustedMs = this.#loop.nowMs + RECOVERY_MS;
-    while (!isWell() && this.#hasLossyLink && this.#loop.nowMs < trustedMs) {
-      await this.#wait(20);
-    }
-    await this.#until(isWell, "not all is led and in sync");
+    await this.#until(
+      isWell,
+      "not all is led and in sync",
+      () => this.#hasLossyLink && this.#loop.nowMs < trustedMs,
+    );
   }
 
   get #hasLossyLink(): boolean {
@@ -389,9 +391,15 @@ class ClusterStory {
       );
   }
 
-  async #until(condition: () => boolean, otherwise: string): Promise<void> {
-    const limitMs = this.#loop.nowMs + HEALING_MS;
+  /** @param isExcused The time limit starts again whenever this is true. */
+  async #until(
+    condition: () => boolean,
+    otherwise: string,
+    isExcused = (): boolean => false,
+  ): Promise<void> {
+    let limitMs = this.#loop.nowMs + HEALING_MS;
     while (!condition()) {
+      if (isExcused()) limitMs = this.#loop.nowMs + HEALING_MS;
       if (this.#loop.nowMs >= limitMs) this.#describe();
       check(
         this.#loop.nowMs < limitMs,

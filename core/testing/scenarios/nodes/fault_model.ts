@@ -36,6 +36,8 @@ interface Stage {
   readonly workload: Workload;
   /** The node that the fault hits. */
   readonly id: number;
+  /** The files that the fault has deleted from the log directory itself. */
+  lostFiles?: readonly string[];
 }
 
 interface Fault {
@@ -67,7 +69,9 @@ const FAULTS = {
   "lost directory files": {
     weight: 2,
     run: (stage) =>
-      whileDown(stage, () => loseDirectoryFiles(stage.nodes, stage.id)),
+      whileDown(stage, () => {
+        stage.lostFiles = loseDirectoryFiles(stage.nodes, stage.id);
+      }),
   },
   "lost manifest and partition files": {
     weight: 4,
@@ -151,7 +155,7 @@ export async function runFaultModel(
     await workload.createTopics(faults.includes("power cut of all nodes"));
     const idsWithGaps = new Set<number>();
     for (const name of faults) {
-      const stage = { nodes, workload, id: random.pick(world.ids) };
+      const stage: Stage = { nodes, workload, id: random.pick(world.ids) };
       await fill(stage);
       nodes.logger(`-- ${name}: node ${stage.id}`);
       await FAULTS[name].run(stage);
@@ -162,9 +166,14 @@ export async function runFaultModel(
       // Without a recovery point, an earlier gap looks like the result of a power cut.
       const mayTruncate = name === "lost directory files" &&
         idsWithGaps.has(stage.id);
+      // Only the saved high watermark then shows that the log was longer.
+      const destroys =
+        stage.lostFiles?.includes("replication-offset-checkpoint")
+          ? "unnoticed"
+          : "reported";
       await checkReports(
         stage,
-        mayTruncate ? { ...FAULTS[name], destroys: "reported" } : FAULTS[name],
+        mayTruncate ? { ...FAULTS[name], destroys } : FAULTS[name],
       );
       if (/(partition|lost) files$/.test(name)) idsWithGaps.add(stage.id);
     }

@@ -91,11 +91,11 @@ export function loseOpenFiles(
   return paths;
 }
 
-/** Checkpoints, markers, the manifest, the copy of the metadata, and the voter's data. */
+/** Checkpoints, markers, the manifest, the copy of the metadata, and the voter's data. Returns their names. */
 export function loseDirectoryFiles(
   { world, random, logger }: CombinedNodes,
   id: number,
-): void {
+): string[] {
   const { host: { disk }, disk: { tree } } = world.machine(id);
   // Without `meta.properties` the start fails, and says what to write there.
   const lost = disk.list("/data").filter((name) =>
@@ -108,6 +108,7 @@ export function loseDirectoryFiles(
     else disk.remove(path);
   }
   tree.syncAll();
+  return lost;
 }
 
 /** The change is durable, so that a later power cut does not undo a part of it. */
