@@ -364,7 +364,7 @@ class ClusterStory {
       return this.#isWell;
     };
     // A link that has failed repeatedly keeps one end out of the ISRs until it has worked for a while.
-    // Its last failure may only be counted when it responds again.
+    // It can be found lossy shortly after the last fault.
     const trustedMs = this.#loop.nowMs + RECOVERY_MS;
     await this.#until(
       isWell,

@@ -30,6 +30,12 @@ const SAVED_MS = 5500;
 /** By then a running broker has looked for deleted files. */
 const LISTED_MS = 21_000;
 const FIREWALL_IDLE_MS = 15_000;
+/** Without all of these, nothing shows that a log was longer. */
+const END_FILES = [
+  ".kq-manifest",
+  "recovery-point-offset-checkpoint",
+  "replication-offset-checkpoint",
+];
 
 interface Stage {
   readonly nodes: CombinedNodes;
@@ -166,11 +172,11 @@ export async function runFaultModel(
       // Without a recovery point, an earlier gap looks like the result of a power cut.
       const mayTruncate = name === "lost directory files" &&
         idsWithGaps.has(stage.id);
-      // Only the saved high watermark then shows that the log was longer.
-      const destroys =
-        stage.lostFiles?.includes("replication-offset-checkpoint")
-          ? "unnoticed"
-          : "reported";
+      const destroys = END_FILES.every((file) =>
+          stage.lostFiles?.includes(file)
+        )
+        ? "unnoticed"
+        : "reported";
       await checkReports(
         stage,
         mayTruncate ? { ...FAULTS[name], destroys } : FAULTS[name],
