@@ -633,12 +633,8 @@ test("a restored cluster can be backed up and restored again", async ({ a, b }) 
 
 test("--follow writes a backup for every change, and prune keeps what is needed", async (world) => {
   const { a } = world;
-  const process = new FakeProcess();
   await a.write("t", ["v0"]);
-  const following = run(
-    `${CREATE} --follow --interval 1s -b ${a.bootstrap}`.split(" "),
-    { host: world.user.host, process, table: commands },
-  );
+  const { process, ended } = follow(world);
   // More extents than an index holds without pages.
   for (const value of values("v", 40).slice(1)) {
     await world.sleep(1500);
@@ -650,7 +646,7 @@ test("--follow writes a backup for every change, and prune keeps what is needed"
   await deleteRecords(world, "t", 20);
   await world.sleep(3000);
   process.signal("SIGTERM");
-  equal(await following, 0, process.stderr);
+  equal(await ended, 0, process.stderr);
   const prune = "backup prune --from /b --keep-last 1";
   await fails(world.kq(prune), 2, /Delete 40 of 41 backups/);
   await offline(world, `${prune} --dry-run`);

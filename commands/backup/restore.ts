@@ -43,7 +43,7 @@ import type { Repository } from "../../core/tools/backup/format/repository.ts";
 import { explainIncomplete } from "../../core/tools/backup/incomplete_backups.ts";
 import { withLease } from "../../core/tools/backup/leases.ts";
 import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
-import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
+import { rateLimitOf } from "../../core/tools/mirror/rate_flag.ts";
 import { AUDIT_TOPIC } from "../../core/platform/logging/audit_event.ts";
 import {
   hasSameAuditTopic,
@@ -158,7 +158,7 @@ export default command({
     const configs = Object.fromEntries(
       parseKeyValues("--config", flags.config),
     );
-    const rate = paceOf(context, flags.rate);
+    const rate = rateLimitOf(context, flags.rate);
     const isWhole = flags.topic.length + flags.rename.length === 0 &&
       !flags.prefix;
     return withLocation(

@@ -9,7 +9,7 @@ import { printable } from "../../core/tools/cli/formats/rows.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { isPassing } from "../../core/tools/mirror/topic_errors.ts";
+import { isRetriable } from "../../core/tools/mirror/topic_errors.ts";
 import type { CutoverFailure } from "../../core/tools/mirror/failover/cutover.ts";
 
 /** More excluded items of one kind than this would bury the others. */
@@ -91,7 +91,7 @@ export function reportCutover(
   );
   return failures.some(({ error, isWarning }) =>
       isStrict || !isWarning &&
-        error instanceof KafkaError && !isPassing(error)
+        error instanceof KafkaError && !isRetriable(error)
     )
     ? ExitCode.FAILED
     : ExitCode.DONE;

@@ -17,14 +17,14 @@ import {
 } from "../../core/platform/config/properties.ts";
 import { flowConfig } from "../../core/tools/mirror/flow_config.ts";
 import { type Flow, readFlows } from "../../core/tools/mirror/flows.ts";
-import { Link } from "../../core/tools/mirror/link.ts";
+import { FlowClients } from "../../core/tools/mirror/clients.ts";
 import { retentionWarning } from "../../core/tools/mirror/topic_settings.ts";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { provideValues } from "../../core/platform/config/providers.ts";
 import {
   checkNamed,
   type FlowStatus,
-  hiddenLedger,
+  hiddenStateTopic,
   survey,
 } from "../../core/tools/mirror/flow_status.ts";
 import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
@@ -82,7 +82,7 @@ export const flowFlags = {
   },
 } as const satisfies FlagRows;
 
-export const lookFlags = {
+export const statusFlags = {
   ...flowFlags,
   topic: {
     kind: "text",
@@ -95,7 +95,7 @@ export const lookFlags = {
   timeout: connectionFlags.timeout,
 } as const satisfies FlagRows;
 
-export const wayFlags = {
+export const transferFlags = {
   compression: {
     kind: "choice",
     short: "z",
@@ -110,7 +110,7 @@ export const wayFlags = {
   },
 } as const satisfies FlagRows;
 
-export const askingFlags = {
+export const confirmFlags = {
   yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
   "dry-run": {
     kind: "switch",
@@ -127,7 +127,7 @@ export function flowsOf(
   flags: FlowFlags,
   path: string | undefined,
 ): Flow[] {
-  const file = path === undefined ? pairOf(flags) : fileOf(context, path);
+  const file = path === undefined ? propertiesOf(flags) : fileOf(context, path);
   const put = (flag: string, key: string, text: string | undefined) => {
     if (text === undefined) return;
     const ofFlows = [...file.texts.keys()].filter((each) =>
@@ -156,20 +156,20 @@ export function flowsOf(
 
 function fileOf(context: CommandContext, path: string): Properties {
   const file = parseProperties(readNamedFile(context, path), path);
-  for (const doubt of file.doubts) context.note(doubt);
+  for (const line of file.doubts) context.note(line);
   return file;
 }
 
-function pairOf({ from, to }: FlowFlags): Properties {
+function propertiesOf({ from, to }: FlowFlags): Properties {
   if (from === undefined || to === undefined) {
     throw new UsageError(
       "specify a mirror configuration file, or two clusters: --from " +
         "HOST:PORT --to HOST:PORT",
     );
   }
-  const siteOf = (text: string, alias: string) =>
+  const clusterOf = (text: string, alias: string) =>
     text.includes("=") ? text.split("=", 2) : [alias, text];
-  const [source, target] = [siteOf(from, "source"), siteOf(to, "target")];
+  const [source, target] = [clusterOf(from, "source"), clusterOf(to, "target")];
   return {
     positions: new Map(),
     texts: new Map([
@@ -213,49 +213,49 @@ export function onlyFlow(flows: readonly Flow[]): readonly Flow[] {
   );
 }
 
-export type Surveyed = FlowStatus & { readonly link: Link };
+export type Surveyed = FlowStatus & { readonly clients: FlowClients };
 
 /** Runs `use` with the status of the flows, and closes their connections. */
 export async function withSurveys<T>(
   context: CommandContext,
   flows: readonly Flow[],
-  flags: FlagValues<typeof lookFlags> & {
+  flags: FlagValues<typeof statusFlags> & {
     readonly isUrgent?: boolean;
-    /** Whether a ledger that ACLs hide is only a warning, so that a monitor's exit code stays. */
-    readonly allowsHiddenLedger?: boolean;
+    /** Whether a state topic that ACLs hide is only a warning, so that a monitor's exit code stays. */
+    readonly allowsHiddenState?: boolean;
   },
   use: (surveys: Surveyed[]) => Promise<T>,
 ): Promise<T> {
-  const links = flows.map((flow) =>
-    new Link(context.host, flow, flags.timeout)
+  const allClients = flows.map((flow) =>
+    new FlowClients(context.host, flow, flags.timeout)
   );
   try {
-    const surveys = await Promise.all(links.map(async (link) => ({
-      link,
+    const surveys = await Promise.all(allClients.map(async (clients) => ({
+      clients,
       ...await sayingWaits(
         context,
-        link.source.cluster,
-        () => survey(link, flags.topic, flags.isUrgent),
+        clients.source.cluster,
+        () => survey(clients, flags.topic, flags.isUrgent),
       ),
     })));
     for (const each of surveys) {
       await checkVisible(context, each, flags.topic);
-      const unknown = await hiddenLedger(each.link, each.topics);
+      const unknown = await hiddenStateTopic(each.clients, each.topics);
       if (unknown === null) continue;
-      if (flags.allowsHiddenLedger) context.note(`warning: ${unknown}`);
+      if (flags.allowsHiddenState) context.note(`warning: ${unknown}`);
       else reportHidden(context, unknown);
     }
     checkNamed(flags.topic, surveys.flatMap(({ topics }) => topics));
     return await use(surveys);
   } finally {
-    for (const link of links) link.close();
+    for (const clients of allClients) clients.close();
   }
 }
 
 /** A topic that ACLs hide would look deleted, or not be checked at all. */
 async function checkVisible(
   context: CommandContext,
-  { link: { source, target, flow }, sourceError }: Surveyed,
+  { clients: { source, target, flow }, sourceError }: Surveyed,
   named: readonly string[],
 ): Promise<void> {
   const names = named.length > 0 ? named : flow.config.topics.flatMap(probesOf);
@@ -293,7 +293,7 @@ export function checkSources(
 /** Warns of mirror topics that delete records before their source does. */
 export function noteRetention(
   context: CommandContext,
-  { link: { flow }, topics }: Surveyed,
+  { clients: { flow }, topics }: Surveyed,
 ): void {
   const found = topics.flatMap(({ topic, original, copy, state }) => {
     if (original === null || copy === null || state !== "mirroring") return [];

@@ -1,5 +1,5 @@
 import { deepEqual, equal, match } from "node:assert/strict";
-import { shareOf } from "../../core/tools/mirror/offsets/ledger.ts";
+import { shardOf } from "../../core/tools/mirror/state_store.ts";
 import {
   testBothWays,
   values,
@@ -181,7 +181,7 @@ testBothWays(
   async (world) => {
     const { a, b } = world;
     const neighbour = values("n", 99).find((name) =>
-      shareOf(name) === shareOf("t")
+      shardOf(name) === shardOf("t")
     )!;
     for (const site of [a, b]) {
       await site.kq("topic create t --replica-assignment 2");

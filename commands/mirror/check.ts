@@ -4,6 +4,8 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { on } from "../../core/tools/cli/permissions.ts";
 import {
   checkFlags,
+  type FlagRows,
+  type FlagValues,
   outputFlags,
   type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
@@ -15,13 +17,13 @@ import { printRows, type RowShape } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { checkPartition, type Verdict } from "../../core/tools/mirror/check.ts";
-import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
+import type { MirroredTopic } from "../../core/tools/mirror/mirrored_topic.ts";
 import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
 import {
   checkSources,
   fileArgument,
   flowsOf,
-  lookFlags,
+  statusFlags,
   type Surveyed,
   withSurveys,
 } from "./_mirror.ts";
@@ -55,6 +57,33 @@ const PARTITIONS: RowShape = {
 
 type FlowItem = Item & { readonly flow: string };
 
+const ownFlags = {
+  items: {
+    kind: "switch",
+    doc: "Only list the items; do not compare each record",
+  },
+  strict: {
+    kind: "switch",
+    doc:
+      "Also fail for warnings, such as ACLs that the flow does not copy, or consumers left on the source",
+  },
+  "from-offset": {
+    kind: "text",
+    short: "s",
+    value: "OFFSET",
+    doc: "First source offset to compare: N, -N, +N, @TIME",
+  },
+  "to-offset": {
+    kind: "text",
+    short: "e",
+    value: "OFFSET",
+    doc: "Offset to stop at (exclusive)",
+  },
+  ...checkFlags,
+  ...statusFlags,
+  ...outputFlags,
+} as const satisfies FlagRows;
+
 export default command({
   details: `
     Compares the keys, values, headers and timestamps of committed records. Then lists the source's
@@ -63,32 +92,7 @@ export default command({
     warns about other items. Formats other than tables print the partitions, or with --items the
     items.`,
   args: [fileArgument],
-  flags: {
-    items: {
-      kind: "switch",
-      doc: "Only list the items; do not compare each record",
-    },
-    strict: {
-      kind: "switch",
-      doc:
-        "Also fail for warnings, such as ACLs that the flow does not copy, or consumers left on the source",
-    },
-    "from-offset": {
-      kind: "text",
-      short: "s",
-      value: "OFFSET",
-      doc: "First source offset to compare: N, -N, +N, @TIME",
-    },
-    "to-offset": {
-      kind: "text",
-      short: "e",
-      value: "OFFSET",
-      doc: "Offset to stop at (exclusive)",
-    },
-    ...checkFlags,
-    ...lookFlags,
-    ...outputFlags,
-  },
+  flags: ownFlags,
   permissions: {
     needs: [
       on("Topic", "Read DescribeConfigs"),
@@ -114,92 +118,87 @@ export default command({
         "stored applies only to groups: use N, -N, +N or @TIME",
       );
     }
+    const flows = flowsOf(context, flags, args[0]);
     return withSurveys(
       context,
-      flowsOf(context, flags, args[0]),
+      flows,
       flags,
-      async (surveys) => {
-        const topics = surveys.flatMap((each) => each.topics).filter((
-          { original },
-        ) => original !== null);
-        checkSources(surveys, topics);
-        const items = await compareFlows(surveys, flags.topic.length > 0);
-        const expired = items.filter(isFailure).filter((item) => item.expired);
-        const results =
-          (await inParts(flags.items ? [] : topics, TOPICS_AT_ONCE, (slice) =>
-            Promise.all(slice.map((each) =>
-              checkTopic(each, range, expired)
-            )))).flat();
-        const all = withDifferences(items, results);
-        for (const item of all) {
-          if (item.notChecked !== undefined) {
-            context.notChecked(item.notChecked);
-          } else if (item.status === "not compared") {
-            context.notChecked(notChecked(
-              item.name === "*"
-                ? `the ${item.kind} items`
-                : `${item.kind} ${item.name}`,
-              item.detail,
-            ));
-          }
-        }
-        if (
-          all.some(({ isHidden }) =>
-            isHidden
-          )
-        ) {
-          context.out.isPartial = true;
-        }
-        if (!flags.items) {
-          await printRows(context.out, flags.output, {
-            ...PARTITIONS,
-            rows: results.map(({ row }) =>
-              row
-            ),
-          });
-        }
-        const listsItems = flags.items || flags.output === "table" ||
-          flags.output === "wide";
-        if (listsItems) {
-          if (!flags.items) {
-            await context.out.line("");
-          }
-          await printItems(context, flags.output, all, surveys.length > 1);
-        }
-        await context.out.flush();
-        const exitCode = reportItems(context, results);
-        if (listsItems) context.note(summaryOf(all));
-        else noteItems(context, all);
-        for (const { link, topics } of surveys) {
-          const due = topics.filter(({ state }) => state === "mirroring");
-          for (const line of await promotionWarnings(link, due)) {
-            context.note(line);
-          }
-        }
-        const hasFailed = failedItems(context, all, flags.strict).length > 0;
-        if (!hasFailed && failedItems(context, all, true).length > 0) {
-          context.note(
-            "warning: some items above need your attention; with --strict, they fail the check",
-          );
-        }
-        return exitCode || (hasFailed ? ExitCode.FAILED : ExitCode.DONE);
-      },
+      (surveys) => check(context, surveys, range, flags),
     );
   },
 });
+
+async function check(
+  context: CommandContext,
+  surveys: readonly Surveyed[],
+  range: readonly (OffsetExpression | null)[],
+  flags: FlagValues<typeof ownFlags>,
+): Promise<number> {
+  const topics = surveys.flatMap((each) => each.topics)
+    .filter(({ original }) => original !== null);
+  checkSources(surveys, topics);
+  const items = await compareFlows(surveys, flags.topic.length > 0);
+  const expired = items.filter(isFailure).filter((item) => item.expired);
+  const results = (await inParts(
+    flags.items ? [] : topics,
+    TOPICS_AT_ONCE,
+    (part) => Promise.all(part.map((each) => checkTopic(each, range, expired))),
+  )).flat();
+  const all = withDifferences(items, results);
+  for (const item of all) {
+    if (item.notChecked !== undefined) {
+      context.notChecked(item.notChecked);
+    } else if (item.status === "not compared") {
+      context.notChecked(notChecked(
+        item.name === "*"
+          ? `the ${item.kind} items`
+          : `${item.kind} ${item.name}`,
+        item.detail,
+      ));
+    }
+  }
+  if (all.some(({ isHidden }) => isHidden)) context.out.isPartial = true;
+  if (!flags.items) {
+    const rows = results.map(({ row }) => row);
+    await printRows(context.out, flags.output, { ...PARTITIONS, rows });
+  }
+  const listsItems = flags.items || flags.output === "table" ||
+    flags.output === "wide";
+  if (listsItems) {
+    if (!flags.items) await context.out.line("");
+    await printItems(context, flags.output, all, surveys.length > 1);
+  }
+  await context.out.flush();
+  const exitCode = reportItems(context, results);
+  if (listsItems) context.note(summaryOf(all));
+  else noteItems(context, all);
+  for (const { clients, topics } of surveys) {
+    const due = topics.filter(({ state }) => state === "mirroring");
+    for (const line of await promotionWarnings(clients, due)) {
+      context.note(line);
+    }
+  }
+  const hasFailed = failedItems(context, all, flags.strict).length > 0;
+  if (!hasFailed && failedItems(context, all, true).length > 0) {
+    context.note(
+      "warning: some items above need your attention; with --strict, they fail the check",
+    );
+  }
+  return exitCode || (hasFailed ? ExitCode.FAILED : ExitCode.DONE);
+}
 
 async function compareFlows(
   surveys: readonly Surveyed[],
   isNarrowed: boolean,
 ): Promise<FlowItem[]> {
-  return (await Promise.all(surveys.map(async ({ link, topics }) => {
+  return (await Promise.all(surveys.map(async ({ clients, topics }) => {
     const items = await compareClusters({
-      ...forwardOf(link),
+      ...forwardOf(clients),
       topics,
       isNarrowed,
       isCutover: false,
     });
-    return items.map((item) => ({ ...item, flow: link.flow.name }));
+    return items.map((item) => ({ ...item, flow: clients.flow.name }));
   }))).flat();
 }
 
@@ -253,16 +252,16 @@ function printItems(
 
 /** @param expired The items of mirror topics that lack their oldest records. */
 async function checkTopic(
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   range: readonly (OffsetExpression | null)[],
   expired: readonly FlowItem[],
 ) {
-  const { link, topic, original, copy, copyName } = mirrored;
+  const { clients, topic, original, copy, copyName } = mirrored;
   if (mirrored.state === "recreated") return [];
   const [starts, ends] = await Promise.all(
     range.map((expression) =>
       expression &&
-      resolveOffsets(link.source, original!.partitions, expression, {
+      resolveOffsets(clients.source, original!.partitions, expression, {
         isolationLevel: "read_committed",
       })
     ),
@@ -284,14 +283,14 @@ async function checkTopic(
       : new Error(`the target has no ${copyName}:${partition}`);
     const verdict = found instanceof Error ? null : found;
     const gap = expired.find(({ flow, name }) =>
-      flow === link.flow.name && name === topic
+      flow === clients.flow.name && name === topic
     )
       ?.expired?.find((each) =>
         each.partition === partition && each.end > wanted.start
       );
     const error = found instanceof Error ? found : faultOf(found, gap);
     const row = {
-      flow: link.flow.name,
+      flow: clients.flow.name,
       topic,
       partition,
       fromOffset: verdict?.start ?? null,

@@ -8,7 +8,7 @@ import {
   values,
   withSites,
 } from "../../core/testing/fixtures/mirror_world.ts";
-import { shareOf } from "../../core/tools/mirror/offsets/ledger.ts";
+import { shardOf } from "../../core/tools/mirror/state_store.ts";
 
 async function mirrorOnce(world: MirrorWorld): Promise<void> {
   const mirror = world.start();
@@ -191,7 +191,7 @@ testBothWays(
   {},
   async (world) => {
     const { a, b } = world;
-    const topics = values("t", 99).filter((name) => shareOf(name) === 0).slice(
+    const topics = values("t", 99).filter((name) => shardOf(name) === 0).slice(
       0,
       3,
     ).sort();

@@ -3,11 +3,11 @@ import { MINUTE_MS } from "../../core/platform/base/units.ts";
 import { testBothWays } from "../../core/testing/fixtures/mirror_world.ts";
 
 testBothWays(
-  "the ledger forgets a topic only when it has long been deleted on both clusters",
+  "the state store forgets a topic only when it has long been deleted on both clusters",
   { keys: ["emit.heartbeats.enabled=false"] },
   async (world) => {
     const { a, b } = world;
-    const topicsInLedger = async () => {
+    const storedTopics = async () => {
       const lines = await b.read("kq-mirror.a.internal", "-o ndjson");
       const records = lines.map((line) => JSON.parse(line));
       const values = new Map(records.map(({ key, value }) => [key, value]));
@@ -24,10 +24,10 @@ testBothWays(
     await world.sleep(3000);
     await b.kq("topic delete gone --yes");
     await world.sleep(5000);
-    deepEqual(await topicsInLedger(), ["gone", "orphan"]);
+    deepEqual(await storedTopics(), ["gone", "orphan"]);
     mirror.machine.clock.jumpWall(10 * MINUTE_MS);
     await world.sleep(3000);
-    deepEqual(await topicsInLedger(), ["orphan"]);
+    deepEqual(await storedTopics(), ["orphan"]);
 
     await a.write("gone", ["y"]);
     await world.sleep(5000);

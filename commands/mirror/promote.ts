@@ -17,12 +17,12 @@ import {
   Promotion,
 } from "../../core/tools/mirror/failover/promotion.ts";
 import {
-  askingFlags,
+  confirmFlags,
   fileArgument,
   flowsOf,
-  lookFlags,
   noteRetention,
   onlyFlow,
+  statusFlags,
   type Surveyed,
   withSurveys,
 } from "./_mirror.ts";
@@ -37,7 +37,7 @@ import {
   copyAtCutover,
   type CutoverFailure,
 } from "../../core/tools/mirror/failover/cutover.ts";
-import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
+import type { MirroredTopic } from "../../core/tools/mirror/mirrored_topic.ts";
 import { KINDS } from "../../core/tools/inventory/inventory.ts";
 import type { Item } from "../../core/tools/mirror/compare/item.ts";
 import { isPromoted } from "../../core/tools/mirror/topic_state.ts";
@@ -45,7 +45,7 @@ import { promotionWarnings } from "../../core/tools/mirror/failover/warnings.ts"
 import { TopicStoppedError } from "../../core/tools/mirror/topic_errors.ts";
 
 const promoteFlags = {
-  ...askingFlags,
+  ...confirmFlags,
   strict: {
     kind: "switch",
     doc:
@@ -56,7 +56,7 @@ const promoteFlags = {
     doc:
       "Do not copy the remaining records first (loses them); in a script, it also confirms",
   },
-  ...lookFlags,
+  ...statusFlags,
   ...outputFlags,
 } as const satisfies FlagRows;
 
@@ -95,24 +95,25 @@ export default command({
     ),
 });
 
+/** Shows what a failover costs, and runs it once the user has confirmed. `Promotion` has the steps. */
 async function promote(
   context: CommandContext,
   survey: Surveyed,
   flags: FlagValues<typeof promoteFlags>,
 ): Promise<number | void> {
-  const { link, sourceError } = survey, target = link.flow.target.alias;
-  const due = dueCopies(survey);
-  const promotion = new Promotion(link, due, sourceError);
+  const { clients, sourceError } = survey, target = clients.flow.target.alias;
+  const due = promotableTopics(survey);
+  const promotion = new Promotion(clients, due, sourceError);
   const costs = await promotion.costs(!flags.force);
-  const completed = costs.filter(({ catchesUp }) => catchesUp).map((
-    { mirrored },
-  ) => mirrored);
+  const toCatchUp = costs.flatMap((cost) =>
+    cost.catchesUp ? cost.mirrored : []
+  );
   const comparison = {
-    ...forwardOf(link),
+    ...forwardOf(clients),
     topics: survey.topics,
     isNarrowed: flags.topic.length > 0,
     isCutover: due.length > 0,
-    completed: new Set(completed),
+    toCatchUp: new Set(toCatchUp),
   };
   const items = promotion.sourceError === null
     ? await compareClusters(comparison)
@@ -143,17 +144,19 @@ async function promote(
   }
   noteRetention(context, survey);
   if (promotion.sourceError === null) {
-    for (const line of await promotionWarnings(link, due)) context.note(line);
+    for (const line of await promotionWarnings(clients, due)) {
+      context.note(line);
+    }
   }
-  context.note(warningOf(promotion, link.flow.source.alias));
+  context.note(warningOf(promotion, clients.flow.source.alias));
   const question = `Promote these mirror topics on ${target}?`;
   if (flags["dry-run"]) {
     const names = costs.map(({ mirrored }) => mirrored.copyName);
-    await requireOnTopics(link.target, "Alter", names);
-    return await requireOnTopics(link.target, "Write", names);
+    await requireOnTopics(clients.target, "Alter", names);
+    return await requireOnTopics(clients.target, "Write", names);
   }
   await confirmUnlessForced(context, flags, question);
-  await catchUp(context, promotion, completed, flags.strict);
+  await catchUp(context, promotion, toCatchUp, flags.strict);
   let failures: CutoverFailure[] = [];
   const active = await promotion.run(async () => {
     if (promotion.sourceError === null) {
@@ -169,9 +172,9 @@ async function promote(
     );
   }
   for (const { mirrored, recordCount } of await promotion.leftOnSource()) {
-    if (!comparison.completed.has(mirrored)) continue;
+    if (!comparison.toCatchUp.has(mirrored)) continue;
     context.note(
-      `warning: ${mirrored.topic}: the newest ${recordCount} records are only on ${link.flow.source.alias}, where producers still write`,
+      `warning: ${mirrored.topic}: the newest ${recordCount} records are only on ${clients.flow.source.alias}, where producers still write`,
     );
   }
   return reportCutover(
@@ -193,7 +196,7 @@ function notPromoted(why: string): ExitError {
 async function catchUp(
   context: CommandContext,
   promotion: Promotion,
-  topics: readonly Mirrored[],
+  topics: readonly MirroredTopic[],
   isStrict: boolean,
 ): Promise<void> {
   try {
@@ -209,9 +212,9 @@ async function catchUp(
   }
   const [late] = isStrict ? await promotion.leftOnSource() : [];
   if (late === undefined) return;
-  const { topic, link } = late.mirrored;
+  const { topic, clients } = late.mirrored;
   throw notPromoted(
-    `producers still write to ${topic} on ${link.flow.source.alias}; stop them, or omit --strict`,
+    `producers still write to ${topic} on ${clients.flow.source.alias}; stop them, or omit --strict`,
   );
 }
 
@@ -247,8 +250,8 @@ async function printCosts(
   await context.out.flush();
 }
 
-function dueCopies({ link, topics }: Surveyed): Mirrored[] {
-  const { source, target } = link.flow;
+function promotableTopics({ clients, topics }: Surveyed): MirroredTopic[] {
+  const { source, target } = clients.flow;
   if (!topics.some((each) => each.isCopied || isPromoted(each.state))) {
     throw new ExitError(
       ExitCode.NOT_FOUND,
@@ -261,9 +264,9 @@ function dueCopies({ link, topics }: Surveyed): Mirrored[] {
 
 function noteUncompared(
   context: CommandContext,
-  { link, topics }: Surveyed,
+  { clients, topics }: Surveyed,
 ): void {
-  const { source, target } = link.flow;
+  const { source, target } = clients.flow;
   const labels = Object.values(KINDS).map(({ label }) => label);
   context.note(
     `not compared, because ${source.alias} is unreachable: ${
@@ -300,16 +303,16 @@ function rowOf(
 }
 
 function warningOf(
-  { sourceError, heardMs }: Promotion,
+  { sourceError, lastSeenMs }: Promotion,
   source: string,
 ): string {
   if (sourceError === null) {
     return `${source} is up: records written there from now on are lost too, ` +
       "so stop its producers first";
   }
-  const moment = heardMs === null
+  const moment = lastSeenMs === null
     ? "the mirror last reached it"
-    : formatMoment(heardMs);
+    : formatMoment(lastSeenMs);
   return `records written to ${source} after ${moment} may be lost too, ` +
     `because it is unreachable: ${sourceError.message}`;
 }

@@ -10,28 +10,28 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { type Flow, returnOf } from "../../core/tools/mirror/flows.ts";
+import { failbackFlowOf, type Flow } from "../../core/tools/mirror/flows.ts";
 import { countOf } from "../../core/tools/mirror/offsets/lag.ts";
-import { Link } from "../../core/tools/mirror/link.ts";
+import { FlowClients } from "../../core/tools/mirror/clients.ts";
 import {
+  canFailBack,
   Failback,
-  isReturnable,
 } from "../../core/tools/mirror/failover/failback.ts";
 import {
   type FailbackMethod,
   InUse,
 } from "../../core/tools/mirror/failover/failback_method.ts";
 import {
-  askingFlags,
+  confirmFlags,
   fileArgument,
   flowsOf,
-  lookFlags,
   onlyFlow,
-  wayFlags,
+  statusFlags,
+  transferFlags,
   withSurveys,
 } from "./_mirror.ts";
 import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
-import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
+import { rateLimitOf } from "../../core/tools/mirror/rate_flag.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { backwardOf } from "../../core/tools/mirror/direction.ts";
 import type { Comparison } from "../../core/tools/mirror/compare/item.ts";
@@ -45,13 +45,13 @@ import type { GroupOffset } from "../../core/tools/inventory/groups.ts";
 import { failbackWarnings } from "../../core/tools/mirror/failover/warnings.ts";
 
 const returnFlags = {
-  ...askingFlags,
+  ...confirmFlags,
   "copy-only": {
     kind: "switch",
     doc: "Only copy the records back; clients stay on the target",
   },
-  ...lookFlags,
-  ...wayFlags,
+  ...statusFlags,
+  ...transferFlags,
   ...outputFlags,
 } as const satisfies FlagRows;
 
@@ -83,57 +83,51 @@ export default command({
     "kq mirror return --from east:9092 --to west:9092 --yes",
   ],
   run: (context, { flags, args }) => {
-    const pace = paceOf(context, flags.rate);
-    return withSurveys(
-      context,
-      onlyFlow(flowsOf(context, flags, args[0])),
-      flags,
-      async ([{ link, topics, sourceError }]) => {
-        if (sourceError !== null) throw sourceError;
-        const promoted = topics.filter(isReturnable);
-        if (promoted.length === 0) {
-          throw new ExitError(
-            ExitCode.REFUSED,
-            `no mirror topic is promoted on ${link.flow.target.alias}`,
-          );
-        }
-        const back = new Link(
-          context.host,
-          returnOf(link.flow),
-          link.timeoutMs,
+    const rateLimit = rateLimitOf(context, flags.rate);
+    const flows = onlyFlow(flowsOf(context, flags, args[0]));
+    return withSurveys(context, flows, flags, async ([survey]) => {
+      const { clients, topics, sourceError } = survey;
+      if (sourceError !== null) throw sourceError;
+      const promoted = topics.filter(canFailBack);
+      if (promoted.length === 0) {
+        throw new ExitError(
+          ExitCode.REFUSED,
+          `no mirror topic is promoted on ${clients.flow.target.alias}`,
         );
-        try {
-          const plan = await Failback.plan(link, {
-            back,
-            pace,
-            say: (line) => context.note(line),
-          }, promoted);
-          if (flags["dry-run"]) {
-            const names = plan.ways.map(({ mirrored }) => mirrored.topic);
-            await requireOnTopics(link.source, "Alter", names);
-            await requireOnTopics(link.source, "Write", names);
-          }
-          return await comeBack(context, plan, {
-            ...backwardOf(link),
-            topics,
-            isNarrowed: flags.topic.length > 0,
-            isCutover: true,
-          }, flags);
-        } catch (error) {
-          if (!(error instanceof InUse)) throw error;
-          throw new ExitError(
-            ExitCode.REFUSED,
-            printable(`${error.message}; then run this again`),
-          );
-        } finally {
-          back.close();
+      }
+      const { host, flow, timeoutMs } = clients;
+      const back = new FlowClients(host, failbackFlowOf(flow), timeoutMs);
+      try {
+        const plan = await Failback.plan(clients, {
+          back,
+          rateLimit,
+          note: (line) => context.note(line),
+        }, promoted);
+        if (flags["dry-run"]) {
+          const names = plan.methods.map(({ mirrored }) => mirrored.topic);
+          await requireOnTopics(clients.source, "Alter", names);
+          await requireOnTopics(clients.source, "Write", names);
         }
-      },
-    );
+        return await failBack(context, plan, {
+          ...backwardOf(clients),
+          topics,
+          isNarrowed: flags.topic.length > 0,
+          isCutover: true,
+        }, flags);
+      } catch (error) {
+        if (!(error instanceof InUse)) throw error;
+        throw new ExitError(
+          ExitCode.REFUSED,
+          printable(`${error.message}; then run this again`),
+        );
+      } finally {
+        back.close();
+      }
+    });
   },
 });
 
-async function comeBack(
+async function failBack(
   context: CommandContext,
   plan: Failback,
   comparison: Comparison,
@@ -155,23 +149,24 @@ async function comeBack(
       { field: "readAgainAtMost" },
     ],
     nameField: "topic",
-    rows: plan.ways.map((way, index) => ({
-      ...rowOf(way, standby),
+    rows: plan.methods.map((method, index) => ({
+      ...rowOf(method, standby),
       readAgainAtMost: readAgain[index],
     })),
   });
   await context.out.flush();
   const items = await compareClusters(comparison);
   noteItems(context, items);
-  noteTails(context, plan.ways, flow);
-  for (const line of failbackWarnings(flow, plan.ways)) context.note(line);
+  noteTails(context, plan.methods, flow);
+  for (const line of failbackWarnings(flow, plan.methods)) context.note(line);
   await plan.checkIdle("source", [...home, ...standby]);
   if (!flags["copy-only"]) await plan.checkIdle("target", standby);
   if (flags["dry-run"]) return;
   await requireConfirmation(
     context,
     flags.yes ||
-      (flags["copy-only"] && plan.ways.every(({ tail }) => tail.length === 0)),
+      (flags["copy-only"] &&
+        plan.methods.every(({ tail }) => tail.length === 0)),
     flags["copy-only"]
       ? `Copy these topics back to ${flow.source.alias}, and lose the records above?`
       : `Fail back these topics to ${flow.source.alias}?`,
@@ -187,7 +182,7 @@ async function comeBack(
   const kept = await plan.finish(async () => {
     failures = await copyAtCutover(
       comparison,
-      plan.ways.map(({ mirrored }) => mirrored),
+      plan.methods.map(({ mirrored }) => mirrored),
       items,
     );
   });
@@ -208,9 +203,10 @@ async function comeBack(
 }
 
 function rowOf(
-  { mirrored, tail, toCopy, cuts }: FailbackMethod,
+  { mirrored, tail, toCopy, truncates }: FailbackMethod,
   offsets: readonly GroupOffset[],
 ) {
+  const own = offsets.filter(({ topic }) => topic === mirrored.copyName);
   return {
     topic: mirrored.topic,
     copy: mirrored.copyName,
@@ -220,27 +216,21 @@ function rowOf(
       fromOffset: offset,
       toOffset: end,
     })),
-    deletesLost: cuts,
+    deletesLost: truncates,
     toCopy,
-    groups: [
-      ...new Set(
-        offsets.filter(({ topic }) => topic === mirrored.copyName).map((
-          { group },
-        ) => group),
-      ),
-    ],
+    groups: [...new Set(own.map(({ group }) => group))],
   };
 }
 
 function noteTails(
   context: CommandContext,
-  ways: readonly FailbackMethod[],
+  methods: readonly FailbackMethod[],
   { source, target }: Flow,
 ): void {
-  const lines = ways.flatMap(({ tail, cuts }) =>
+  const lines = methods.flatMap(({ tail, truncates }) =>
     tail.map(({ topic, partition, offset, end }) =>
       `${topic}:${partition} has records that never reached ${target.alias}, which ${
-        cuts ? "are deleted" : "groups that resume there will skip"
+        truncates ? "are deleted" : "groups that resume there will skip"
       }; ` +
       `to save them: kq consume ${topic}:${partition} -s ${offset} -e ${end} -o ndjson -b ${
         source.client.get("bootstrap.servers")!.replaceAll(" ", "")

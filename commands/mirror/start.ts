@@ -6,10 +6,10 @@ import { command } from "../../core/tools/cli/command.ts";
 import { on } from "../../core/tools/cli/permissions.ts";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
-import { Link } from "../../core/tools/mirror/link.ts";
+import { FlowClients } from "../../core/tools/mirror/clients.ts";
 import { RunningFlow } from "../../core/tools/mirror/running_flow.ts";
-import { fileArgument, flowFlags, flowsOf, wayFlags } from "./_mirror.ts";
-import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
+import { fileArgument, flowFlags, flowsOf, transferFlags } from "./_mirror.ts";
+import { rateLimitOf } from "../../core/tools/mirror/rate_flag.ts";
 
 export default command({
   details: `
@@ -18,7 +18,7 @@ export default command({
   args: [fileArgument],
   flags: {
     ...flowFlags,
-    ...wayFlags,
+    ...transferFlags,
     timeout: {
       kind: "duration",
       value: "TIME",
@@ -48,7 +48,7 @@ export default command({
   finishesItself: true,
   isServer: true,
   run: async (context, { flags, args }) => {
-    const pace = paceOf(context, flags.rate);
+    const rateLimit = rateLimitOf(context, flags.rate);
     const { note } = withLog(context, "text", {
       logger: "mirror",
       identity: () => ({}),
@@ -56,8 +56,8 @@ export default command({
     const running = flowsOf(context, flags, args[0])
       .map((flow) =>
         new RunningFlow(
-          new Link(context.host, flow, flags.timeout),
-          pace,
+          new FlowClients(context.host, flow, flags.timeout),
+          rateLimit,
           (line, facts) => note(printable(line), facts),
         )
       );

@@ -11,15 +11,15 @@ import {
 } from "../../core/tools/cli/formats/rows.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { lagOf } from "../../core/tools/mirror/offsets/lag.ts";
-import { mapAtOnce } from "../../core/tools/mirror/link.ts";
-import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
+import { mapAtOnce } from "../../core/tools/mirror/clients.ts";
+import type { MirroredTopic } from "../../core/tools/mirror/mirrored_topic.ts";
 import { errorField } from "../../core/tools/cli/item_errors.ts";
 import {
   checkSources,
   fileArgument,
   flowsOf,
-  lookFlags,
   noteRetention,
+  statusFlags,
   type Surveyed,
   withSurveys,
 } from "./_mirror.ts";
@@ -55,7 +55,7 @@ export default command({
       value: "TIME",
       doc: "Fail if the lag exceeds this time, such as 30s",
     },
-    ...lookFlags,
+    ...statusFlags,
     ...outputFlags,
   },
   permissions: {
@@ -76,7 +76,7 @@ export default command({
     withSurveys(
       context,
       flowsOf(context, flags, args[0]),
-      { ...flags, allowsHiddenLedger: true },
+      { ...flags, allowsHiddenState: true },
       async (surveys) => {
         const rows = (await Promise.all(surveys.map((each) =>
           rowsOf(context, each)
@@ -110,12 +110,12 @@ function judge(
 
 async function rowsOf(
   context: CommandContext,
-  { link, topics, sourceError }: Surveyed,
+  { clients, topics, sourceError }: Surveyed,
 ) {
-  const { flow } = link, members = await readMembers(link);
-  const processesOf = ({ ledger, topic }: Mirrored): number | null =>
+  const { flow } = clients, members = await readMembers(clients);
+  const processesOf = ({ store, topic }: MirroredTopic): number | null =>
     members?.filter(({ selection }) =>
-      selection === null || selection === ledger.owner(topic)
+      selection === null || selection === store.owner(topic)
     ).length ?? null;
   const unattended = topics.find((each) =>
     each.state === "mirroring" && each.original !== null &&
@@ -131,7 +131,7 @@ async function rowsOf(
       sourceError === null && processesOf(mirrored) !== 0,
       sourceError === null,
     );
-    const { stopped, missed = null } = mirrored.ledger.note(mirrored.topic);
+    const { stopped, missed = null } = mirrored.store.note(mirrored.topic);
     const follows = mirrored.original !== null &&
       ["copying", "waiting", "stopped"].includes(state);
     const found = follows ? await lagOf(mirrored).catch(asError) : null;
@@ -165,16 +165,16 @@ async function rowsOf(
 }
 
 function stateOf(
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   isFlowing: boolean,
   hasSource: boolean,
 ): string {
-  const { state, ledger, topic } = mirrored;
+  const { state, store, topic } = mirrored;
   if (isFailingBack(state)) return "returning";
   if (isPromoted(state)) return "promoted";
   if (state === "closed") return state;
   if (hasSource && mirrored.original === null) return "orphaned";
-  if (ledger.note(topic).stopped !== undefined) return "stopped";
+  if (store.note(topic).stopped !== undefined) return "stopped";
   return isFlowing && state === "mirroring" ? "copying" : "waiting";
 }
 

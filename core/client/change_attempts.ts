@@ -1,8 +1,8 @@
 // Tracks the requests of one changing call, so that its errors can tell "not done" from "unknown".
 
 import {
-  CHANGED_NOTHING,
   markNotDone,
+  reportsNoChange,
   withUnknownOutcome,
 } from "../platform/base/change_outcome.ts";
 import type { ClientHost } from "../platform/host/host.ts";
@@ -55,7 +55,7 @@ export function isDefiniteRejection(error: unknown): boolean {
 /** Whether a request that ended with this error may have taken effect. */
 export function isUncertain(error: unknown): boolean {
   return error instanceof KafkaError && UNCERTAIN_ERRORS.has(error.errorName) &&
-    !error.message.includes(CHANGED_NOTHING);
+    !reportsNoChange(error.message);
 }
 
 /** Whether an error of `KafkaConnection.send` came after the request was sent. */
@@ -133,7 +133,7 @@ export class ChangeAttempts {
   thrownWithOutcome(thrown: unknown): unknown {
     if (!(thrown instanceof Error)) return thrown;
     const hidesResults = this.#hasResponse && isNetworkFailure(thrown) &&
-      !thrown.message.includes(CHANGED_NOTHING);
+      !reportsNoChange(thrown.message);
     return hidesResults ? this.#unknown(thrown) : this.withOutcome(thrown);
   }
 

@@ -1,6 +1,6 @@
 // Finds the items of a changing call that may have taken effect, although a response had an error for them.
 
-import { CHANGED_NOTHING } from "../platform/base/change_outcome.ts";
+import { reportsNoChange } from "../platform/base/change_outcome.ts";
 import { errorByCode } from "../platform/wire/kafka/errors.ts";
 
 /** A broker may also return these after it has made or appended the change. */
@@ -57,7 +57,7 @@ export class UncertainItems {
       }
       return;
     }
-    if (errorMessage?.includes(CHANGED_NOTHING)) return;
+    if (reportsNoChange(errorMessage)) return;
     // After NOT_CONTROLLER the client repeats the whole request, also its successful items.
     if (name === null || errorName === "NOT_CONTROLLER") {
       this.#coversAll = true;

@@ -2,14 +2,17 @@ import { deepEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { HostError } from "../platform/host/host.ts";
 import {
   appendTest,
+  createTestLog,
   openTestLogs,
   readAll,
   testTopicConfig,
   TOPIC_ID,
   valuesOf,
 } from "../testing/fixtures/log_fixture.ts";
-import { simHost } from "../testing/sim/host.ts";
+import { type SimHost, simHost } from "../testing/sim/host.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
+import type { LogDirs } from "./directories/log_dirs.ts";
+import type { PartitionLog } from "./partition_log.ts";
 import { verifyPartition } from "./verify/verify.ts";
 
 const config = testTopicConfig({
@@ -23,20 +26,14 @@ const isStorageError = (error: unknown) =>
 
 async function withLog(
   run: (
-    log: ReturnType<Awaited<ReturnType<typeof openTestLogs>>["createLog"]>,
-    sim: ReturnType<typeof simHost>,
-    dirs: Awaited<ReturnType<typeof openTestLogs>>,
+    log: PartitionLog,
+    sim: SimHost,
+    dirs: LogDirs,
   ) => Promise<void> | void,
 ) {
   const sim = simHost(1);
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config,
-    });
+    const { dirs, log } = await createTestLog(sim.host, config);
     await run(log, sim, dirs);
     dirs.abandon();
   });

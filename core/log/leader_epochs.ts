@@ -5,6 +5,9 @@
 // logs diverge. It is stored in `leader-epoch-checkpoint`, and rebuilt from the
 // batches' epochs if that file is lost.
 //
+// Negative and unordered values are not asserted, because they can come from outside: from
+// a batch, a request, a checkpoint file or the object store.
+//
 // Source: KIP-101, KIP-279; Kafka documentation, OffsetForLeaderEpoch.
 
 import {
@@ -13,6 +16,7 @@ import {
   parseNumber,
 } from "./checkpoint_file.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
+import { assert } from "../platform/base/assert.ts";
 import { findFirstIndex } from "../platform/base/binary_search.ts";
 
 /** No epoch is known. */
@@ -90,9 +94,9 @@ export class LeaderEpochs {
   }
 
   /**
-   * Records that an epoch starts at an offset. An epoch that is known, or older than the
-   * latest, changes nothing; entries that the new one contradicts (they start at or after
-   * its offset) are removed.
+   * Records that an epoch starts at an offset. An epoch that is known, older than the latest,
+   * or negative (as in old message formats) changes nothing. Entries that start at or after
+   * the offset are removed.
    */
   assign(epoch: number, startOffset: number): void {
     if (epoch < 0 || epoch <= this.latestEpoch) return;
@@ -134,6 +138,7 @@ export class LeaderEpochs {
 
   /** Forgets epochs that start at or after `endOffset`: the log was truncated there. */
   truncateEnd(endOffset: number): void {
+    assert(!Number.isNaN(endOffset), "A log ends at an offset");
     const count = this.#findFirst((entry) => entry.startOffset >= endOffset);
     if (count < this.#entries.length) {
       this.#replace(this.#entries.slice(0, count));
@@ -142,6 +147,7 @@ export class LeaderEpochs {
 
   /** Forgets epochs that end at or before `startOffset`: the log starts there now. */
   truncateStart(startOffset: number): void {
+    assert(!Number.isNaN(startOffset), "A log starts at an offset");
     const first = this.#findFirst((entry) => entry.startOffset > startOffset) -
       1;
     if (first === -1) return;
@@ -152,7 +158,7 @@ export class LeaderEpochs {
   }
 
   clear(): void {
-    this.#replace([]);
+    if (this.#entries.length > 0) this.#replace([]);
   }
 
   #findFirst(matches: (entry: LeaderEpoch) => boolean): number {
@@ -161,9 +167,6 @@ export class LeaderEpochs {
   }
 
   #replace(entries: LeaderEpoch[]): void {
-    const isSame = entries.length === this.#entries.length &&
-      entries.every((entry, i) => entry === this.#entries[i]);
-    if (isSame) return;
     this.#entries = entries;
     this.#latestEpoch = entries.at(-1)?.epoch ?? NO_EPOCH;
     this.#latestStartOffset = entries.at(-1)?.startOffset ?? NO_OFFSET;

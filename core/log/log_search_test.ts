@@ -2,10 +2,10 @@ import { deepEqual, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import {
   appendTest,
+  createTestLog,
   openTestLogs,
   readAll,
   testTopicConfig,
-  TOPIC_ID,
 } from "../testing/fixtures/log_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { encodeMessageSet } from "../platform/record/message_set.ts";
@@ -32,13 +32,7 @@ Deno.test("lookups by timestamp agree with a linear search", async () => {
           "index.interval.bytes": 100,
         });
         await sim.run(async () => {
-          const dirs = await openTestLogs(sim.host, { topicConfig: config });
-          const log = dirs.createLog({
-            topic: "t",
-            partition: 0,
-            topicId: TOPIC_ID,
-            config,
-          });
+          const { dirs, log } = await createTestLog(sim.host, config);
           for (const { timestampMs, count, codec } of batches) {
             appendTest(log, Array(count).fill("value"), {
               timestampMs,
@@ -68,13 +62,7 @@ Deno.test("lookups by timestamp agree with a linear search", async () => {
 Deno.test("offsetOfMaxTimestamp() finds the first record with the largest timestamp", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host);
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config: testTopicConfig(),
-    });
+    const { dirs, log } = await createTestLog(sim.host, testTopicConfig());
     strictEqual(log.lookups.offsetOfMaxTimestamp(), null);
     strictEqual(log.lookups.offsetForTimestamp(0), null);
     appendTest(log, ["a", "b"], { timestampMs: 500, leaderEpoch: 2 });

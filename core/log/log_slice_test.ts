@@ -2,9 +2,8 @@ import { equal, ok, throws } from "node:assert/strict";
 import { fileChangeCount } from "../platform/host/file_changes.ts";
 import {
   appendTest,
-  openTestLogs,
+  createTestLog,
   testTopicConfig,
-  TOPIC_ID,
 } from "../testing/fixtures/log_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { LogDirectoryState } from "./directories/log_directory_state.ts";
@@ -15,13 +14,7 @@ Deno.test("a slice notices that its bytes were replaced, and follows its file", 
   const sim = simHost(1);
   return sim.run(async () => {
     const config = testTopicConfig();
-    const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config,
-    });
+    const { dirs, log } = await createTestLog(sim.host, config);
     for (const value of ["a", "b", "c"]) appendTest(log, [value]);
     const slice = (upToOffset: number) =>
       log.read(0, { maxBytes: 4096, minOneBatch: true, upToOffset })

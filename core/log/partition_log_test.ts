@@ -35,13 +35,7 @@ function onLog(
     const sim = simHost(1);
     const config = testTopicConfig(overrides);
     await sim.run(async () => {
-      const dirs = await openTestLogs(sim.host, { topicConfig: config });
-      const log = dirs.createLog({
-        topic: "t",
-        partition: 0,
-        topicId: TOPIC_ID,
-        config,
-      });
+      const { dirs, log } = await createTestLog(sim.host, config);
       await run(log, dirs);
       if (afterRestart === undefined) {
         dirs.abandon();
@@ -345,13 +339,7 @@ Deno.test("flush.ms flushes after its time", async () => {
   const sim = simHost(2);
   const config = testTopicConfig({ "flush.ms": 500 });
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config,
-    });
+    const { dirs, log } = await createTestLog(sim.host, config);
     appendTest(log, ["a"]);
     await new Promise<void>((done) => sim.host.clock.after(400, done));
     strictEqual(log.recoveryPoint, 0);
@@ -366,13 +354,7 @@ Deno.test("a flush.ms that is set or lowered later applies to earlier appends", 
   const plain = testTopicConfig();
   const within = (ms: number) => testTopicConfig({ "flush.ms": ms });
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: plain });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config: plain,
-    });
+    const { dirs, log } = await createTestLog(sim.host, plain);
     const wait = (ms: number) =>
       new Promise<void>((done) => sim.host.clock.after(ms, done));
     appendTest(log, ["a"]);

@@ -4,6 +4,7 @@ import { ConfigError } from "../platform/config/config_error.ts";
 import { HostError } from "../platform/host/host.ts";
 import {
   appendTest,
+  createTestLog,
   openTestLogs,
   readAll,
   testTopicConfig,
@@ -195,13 +196,7 @@ Deno.test("a partition in two directories is rejected", async () => {
 Deno.test("checkpoints are written periodically, and only if they changed", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host);
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config: testTopicConfig(),
-    });
+    const { dirs, log } = await createTestLog(sim.host, testTopicConfig());
     appendTest(log, ["a"]);
     await log.flush();
     const wait = (ms: number) =>

@@ -5,9 +5,8 @@ import { deepEqual, strictEqual } from "node:assert/strict";
 import { withTime } from "../platform/record/record.ts";
 import { encodeBatch } from "../platform/record/record_batch.ts";
 import {
-  openTestLogs,
+  createTestLog,
   testTopicConfig,
-  TOPIC_ID,
 } from "../testing/fixtures/log_fixture.ts";
 import { simHost } from "../testing/sim/host.ts";
 import {
@@ -24,13 +23,7 @@ Deno.test("a log finds records by times that differ in the last digit", async ()
       "index.interval.bytes": 0,
       "message.timestamp.type": "CreateTime",
     });
-    const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config,
-    });
+    const { dirs, log } = await createTestLog(sim.host, config);
     TIMES.forEach((time, baseSequence) => {
       const records = [{ ...withTime(time), key: null, value: null }];
       log.append(

@@ -1,11 +1,17 @@
-// Fsync before every response, on kq and on Apache Kafka in one run: see scripts/bench.
+// What an fsync before every response costs, on each executable and on Apache Kafka 4.4 in one run.
 //
-// Sixteen producers send records of 1 kB with acks=all, each waiting for its response, to
-// a topic with `flush.messages=1`: into one partition, then into one partition each. In
-// each of three rounds both brokers start fresh and get a warm-up; each figure is the
-// median of its rounds.
+//   one broker    Producers send records of 1 kB with acks=all to a topic with `flush.messages=1`, and each waits for
+//                 its response. In each round the brokers start fresh and get a warm-up.
+//   three nodes   The workload of the benchmark keyed, on 100 partitions. Each cluster takes turns with and without
+//                 `flush.messages=1`.
+//   sync calls    The same with `flush.messages=1`, while perf counts the calls and the wake-ups for each produce request.
 //
-// short: KQ_BENCH_ROUNDS=1 scripts/bench fsync
+// Figures are medians. A broker's CPU time leaves out what the kernel's workers do for its syncs.
+// The needs and variables are those of keyed. KQ_BENCH_ROWS selects by the names above. Set KQ_BENCH_FOLDER to
+// a file system with a journal, such as XFS, because one without a journal hides most of the cost.
+//
+// usage: scripts/bench fsync [KQ…]
+// short: KQ_BENCH_ROUNDS=1 KQ_BENCH_SECONDS=0.5 KQ_BENCH_WARM_SECONDS=0 scripts/bench fsync
 
 import {
   type Broker,
@@ -13,130 +19,141 @@ import {
   startKq,
   stopCleanly,
 } from "../harness/brokers/single_broker.ts";
-import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
 import { cpuSeconds, timed } from "../harness/probe.ts";
 import { type ProduceFigures, produceOneByOne } from "./loads/fsync_load.ts";
-import { middle, printTable, ROUNDS, type Row } from "./report/table.ts";
+import {
+  createLogFolder,
+  HAS_KAFKA,
+  isSelected,
+  KeyedBench,
+  TURN_SECONDS,
+} from "./loads/keyed_bench.ts";
+import { fsyncLoads } from "./loads/keyed_loads.ts";
+import { mediansOf, printTable, ROUNDS, type Row } from "./report/table.ts";
 
-interface Figures extends ProduceFigures {
-  /** The broker's CPU time, in microseconds per record. */
-  readonly cpuMicroseconds: number;
-}
+/** `cpuUs` is the broker's CPU time per record. */
+type Figures = Record<keyof ProduceFigures | "cpuUs", number>;
 
-interface Round {
-  readonly one: Figures;
-  readonly spread: Figures;
-}
-
-const KQ_PORT = 29292;
-const KAFKA_PORT = 29392;
-const PRODUCERS = 16;
+const KAFKA = "Apache Kafka";
 const RECORD_BYTES = 1000;
-const WARM_UP_SECONDS = 4;
-const SECONDS = 8;
+const WARM_UP_SECONDS = 2 * TURN_SECONDS;
+const SECONDS = 4 * TURN_SECONDS;
+const SINGLE_BROKER_LOADS = [
+  { title: "1 producer", producerCount: 1, partitionCount: 1 },
+  { title: "16 producers, 1 partition", producerCount: 16, partitionCount: 1 },
+  {
+    title: "16 producers, 16 partitions",
+    producerCount: 16,
+    partitionCount: 16,
+  },
+].map((load) => ({ ...load, title: `one broker, ${load.title}` }));
+type Load = (typeof SINGLE_BROKER_LOADS)[number];
 
-const kq = Deno.args[0] ?? "dist/kq";
-const classPath = await kafkaClassPath();
-if (classPath === null) {
-  console.error("bench: Apache Kafka cannot be had here: it takes Java, Maven");
-  Deno.exit(1);
-}
-const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
+const builds = Deno.args.length > 0 ? Deno.args : ["dist/kq"];
 
 async function produce(
-  broker: Broker,
-  partitionCount: number,
+  { port, process }: Broker,
+  load: Load,
+  topic: string,
   seconds: number,
 ): Promise<Figures> {
-  const before = cpuSeconds(broker.process.pid);
+  const before = cpuSeconds(process.pid);
   const figures = await produceOneByOne({
-    port: broker.port,
-    topic: `synced-${partitionCount}`,
-    partitionCount,
-    producerCount: PRODUCERS,
+    ...load,
+    port,
+    topic,
     recordBytes: RECORD_BYTES,
     seconds,
   });
-  const usedSeconds = cpuSeconds(broker.process.pid) - before;
+  const usedSeconds = cpuSeconds(process.pid) - before;
   const records = figures.recordsPerSecond * seconds;
-  return { ...figures, cpuMicroseconds: usedSeconds / records * 1e6 };
+  return { ...figures, cpuUs: usedSeconds / records * 1e6 };
 }
 
-/** One round: kq's figures, then Apache Kafka's. */
-async function round(brokers: readonly [Broker, Broker]) {
-  const rounds: Partial<Round>[] = [{}, {}];
-  for (const [name, count] of [["one", 1], ["spread", PRODUCERS]] as const) {
-    for (const { port } of brokers) {
-      await timed(kq, [
-        ...["topic", "create", `synced-${count}`, "-b", `127.0.0.1:${port}`],
-        ...["--partitions", String(count), "--config", "flush.messages=1"],
-      ]);
-    }
+/** One round on new brokers. @returns The figures by load, and then by broker. */
+async function round(
+  labels: readonly string[],
+  loads: readonly Load[],
+  folder: string,
+): Promise<Figures[][]> {
+  await using stack = new AsyncDisposableStack();
+  const brokers: Broker[] = [];
+  for (const label of labels) {
+    const own = await Deno.makeTempDir({ dir: folder });
+    const options = { port: freePorts(2), directory: `${own}/data` };
+    const broker = label === KAFKA
+      ? await startKafka(options)
+      : await startKq({ ...options, command: label });
+    stack.defer(() => stopCleanly(broker));
+    brokers.push(broker);
+  }
+  const results: Figures[][] = [];
+  for (const [index, load] of loads.entries()) {
+    const topic = `synced-${index}`;
     for (const broker of brokers) {
-      await produce(broker, count, WARM_UP_SECONDS);
+      await timed(builds[0], [
+        ...["topic", "create", topic, "-b", `127.0.0.1:${broker.port}`],
+        ...["--partitions", `${load.partitionCount}`],
+        ...["--config", "flush.messages=1"],
+      ]);
+      await produce(broker, load, topic, WARM_UP_SECONDS);
     }
-    for (const [i, broker] of brokers.entries()) {
-      rounds[i] = {
-        ...rounds[i],
-        [name]: await produce(broker, count, SECONDS),
-      };
+    results.push([]);
+    for (const broker of brokers) {
+      results[index].push(await produce(broker, load, topic, SECONDS));
     }
   }
-  return rounds as [Round, Round];
+  return results;
 }
 
-function rowsOf(rounds: readonly [Round, Round][]): Row[] {
-  const row = (
-    figure: string,
-    pick: (round: Round) => number,
-    bound?: Row["bound"],
-  ): Row => {
-    const [kq, kafka] = [0, 1].map((i) =>
-      middle(rounds.map((both) => pick(both[i])))
-    );
-    return { figure, kq, kafka, bound };
-  };
-  const rows = (where: string, pick: (round: Round) => Figures): Row[] => [
-    row(`${where}, records/s`, (each) => pick(each).recordsPerSecond, [
-      ">=",
-      3,
-    ]),
-    row(`${where}, p99 ms`, (each) => pick(each).p99Ms),
-    row(
-      `${where}, broker cpu µs a record`,
-      (each) => pick(each).cpuMicroseconds,
-    ),
-  ];
+function rowsOf(
+  title: string,
+  kq: Figures,
+  other: Figures | null,
+  bound: Row["bound"],
+): Row[] {
+  const row = (figure: string, key: keyof Figures): Row => (
+    { figure: `${title}, ${figure}`, kq: kq[key], kafka: other?.[key] ?? null }
+  );
   return [
-    ...rows("fsync before ack, 1 partition", ({ one }) => one),
-    ...rows("fsync before ack, 16 partitions", ({ spread }) => spread),
+    { ...row("records/s", "recordsPerSecond"), bound },
+    row("p99 ms", "p99Ms"),
+    row("broker CPU µs per record", "cpuUs"),
   ];
 }
 
-const brokers: Broker[] = [];
-try {
-  await timed(kq, ["version"]);
-  const rounds: [Round, Round][] = [];
-  for (let i = 0; i < ROUNDS; i++) {
-    brokers.push(
-      await startKq({
-        command: kq,
-        port: KQ_PORT,
-        directory: `${work}/kq-${i}`,
-      }),
-      await startKafka({
-        classPath,
-        port: KAFKA_PORT,
-        directory: `${work}/kafka-${i}`,
-      }),
-    );
-    rounds.push(await round([brokers[0], brokers[1]]));
-    console.error(`bench: fsync round ${i + 1} of ${ROUNDS} is done`);
-    for (const broker of brokers.splice(0)) await stopCleanly(broker);
+/** Prints the first executable beside each other broker. */
+async function runSingleBrokers(loads: readonly Load[]): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const folder = await createLogFolder(stack);
+  const labels = HAS_KAFKA ? [...builds, KAFKA] : builds;
+  const rounds: Figures[][][] = [];
+  while (rounds.length < ROUNDS) {
+    rounds.push(await round(labels, loads, folder));
   }
-  console.log(`\n${new Date().toISOString().slice(0, 10)}, ${kq}\n`);
-  printTable(rowsOf(rounds));
-} finally {
-  for (const broker of brokers) await stopCleanly(broker);
-  await Deno.remove(work, { recursive: true });
+  const medians = (load: number, broker: number): Figures =>
+    mediansOf(rounds.map((figures) => figures[load][broker]));
+  for (const [other, label] of labels.entries()) {
+    if (other === 0 && labels.length > 1) continue;
+    console.log(`\n${new Date().toISOString().slice(0, 10)}, ${builds[0]}\n`);
+    const rows = loads.flatMap(({ title, producerCount }, load) =>
+      rowsOf(
+        title,
+        medians(load, 0),
+        other === 0 ? null : medians(load, other),
+        label === KAFKA && producerCount > 1 ? [">=", 3] : undefined,
+      )
+    );
+    printTable(rows, other === 0 ? KAFKA : label);
+  }
+}
+
+const singleBrokerLoads = SINGLE_BROKER_LOADS.filter(isSelected);
+if (singleBrokerLoads.length > 0) await runSingleBrokers(singleBrokerLoads);
+if (fsyncLoads.some(isSelected)) {
+  await using bench = await KeyedBench.open(builds[0]);
+  for (const build of builds) await bench.addKq(build, build);
+  await bench.addKafka("Kafka 4.4");
+  await bench.run(fsyncLoads);
 }

@@ -6,6 +6,7 @@
 // Linux, Go, a JDK, Maven, perf for the count of system calls, and 8 GiB of memory.
 //
 //   KQ_BENCH_ROWS=PATTERN      only the loads with matching titles
+//   KQ_BENCH_FOLDER=PATH       where the logs are (TMPDIR)
 //   KQ_BENCH_KAFKA=off         kq only
 //   KQ_BENCH_VARIANTS=off      without the other setups of kq, such as two log directories
 //   KQ_BENCH_ROUNDS=N          turns of the first load (3)

@@ -4,7 +4,7 @@
 // warmed up until their rate stops rising, and then take turns. Figures are medians. The needs and the variables
 // KQ_BENCH_KAFKA, KQ_BENCH_ROUNDS, KQ_BENCH_SECONDS and KQ_BENCH_WARM_SECONDS are those of keyed.
 //
-// Each load also runs with flush.messages=1. The logs are in TMPDIR: choose a file system with a journal, such as XFS,
+// Each load also runs with flush.messages=1. Set KQ_BENCH_FOLDER to a file system with a journal, such as XFS,
 // because one without a journal hides most of the cost of an fsync.
 //
 // usage: scripts/bench secured [KQ…]

@@ -198,6 +198,7 @@ Deno.test("kq/vocabulary rejects the old words in identifiers and file names", (
       ["core/log/a.ts", "const a = { mend: 1 };"],
       ["core/log/a_test.ts", "a.isTold();"],
       ["core/log/leader_term.ts", "const a = 1;"],
+      ["core/tools/mirror/a.ts", "const SHARE_COUNT = 8;"],
     ]
   ) {
     strictEqual(lint(path, source).length, 1, `${path}: ${source}`);
@@ -213,6 +214,8 @@ Deno.test("kq/vocabulary allows usual terms, released names, strings and comment
       ["core/log/a.ts", 'const a = "no answer"; // It was refused.'],
       ["core/tools/doctor/a.ts", "const a = { mend: 1 };"],
       ["core/processing/sql/a.ts", "function queryTerm() {}"],
+      ["core/tools/mirror/a.ts", "const shareGroups = a.isShare;"],
+      ["core/log/a.ts", "const share = 1;"],
     ]
   ) {
     deepStrictEqual(lint(path, source), [], `${path}: ${source}`);

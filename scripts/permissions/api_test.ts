@@ -57,7 +57,7 @@ Deno.test("every API has a row in the permission table", () => {
   );
 });
 
-Deno.test("every API that needs Alter, Create or Delete is audited", () => {
+Deno.test("every API that needs Alter, Create or Delete has the kind change, and is audited", () => {
   const unaudited = servedApis.filter((api) =>
     /Alter|Create|Delete/.test(API_ROWS[nameOf(api)]?.needs ?? "") &&
     !AUDIT_ROWS.has(api.key)

@@ -329,7 +329,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
   },
   "removed-follower": {
     file: "replication/replicas/leader/standing.ts",
-    expression: "!hasLeftIsr",
+    expression: 'state !== "removed"',
     without: "true",
     caughtBy: {
       testFile: "replication/replicas/leader/leader_state_test.ts",

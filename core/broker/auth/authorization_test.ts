@@ -111,8 +111,11 @@ Deno.test("no API does anything for a principal without permissions", () =>
     const requests = [...ALL, ...tokenRequests];
     const asked = new Set<number>(requests.map(({ api }) => apiKeys[api]));
     // SASL requests are handled before authorization.
-    for (const { key } of servedApis) {
-      ok(asked.has(key) || [17, 36].includes(key), `nobody asks API ${key}`);
+    for (const { key, request } of servedApis) {
+      ok(
+        asked.has(key) || [17, 36].includes(key),
+        `Add a sample ${request.name} to core/testing/access_requests.ts`,
+      );
     }
     const responses = await askAll(await broker.connect(), requests);
     for (const [name, lines] of Object.entries(responses)) {

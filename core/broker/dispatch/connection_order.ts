@@ -8,7 +8,11 @@
 // Source: Kafka protocol guide, "Network".
 
 import { assert } from "../../platform/base/assert.ts";
-import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
+import {
+  apiKeys,
+  type ApiOfKind,
+  byApiKey,
+} from "../../platform/wire/kafka/api_keys.ts";
 
 /**
  * What a connection does while a request waits.
@@ -19,6 +23,15 @@ import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
  */
 export type RequestKind = "exclusive" | "poll" | "produce" | "coordination";
 
+const WAITS: Readonly<Record<ApiOfKind<"wait">, RequestKind>> = {
+  // These read the state again when their wait ends.
+  Fetch: "poll",
+  ShareFetch: "poll",
+  JoinGroup: "exclusive",
+  SyncGroup: "exclusive",
+};
+const WAITS_BY_KEY = byApiKey(WAITS);
+
 /** Earlier versions of AddPartitionsToTxn come from clients. */
 const ADD_PARTITIONS_OF_BROKERS_SINCE = 4;
 
@@ -27,10 +40,6 @@ export function requestKindOf(apiKey: number, version: number): RequestKind {
   switch (apiKey) {
     case apiKeys.Produce:
       return "produce";
-    // These read the state again when their wait ends.
-    case apiKeys.Fetch:
-    case apiKeys.ShareFetch:
-      return "poll";
     // A producer's second request would find its transaction busy with the first.
     case apiKeys.AddPartitionsToTxn:
       return version >= ADD_PARTITIONS_OF_BROKERS_SINCE
@@ -45,7 +54,7 @@ export function requestKindOf(apiKey: number, version: number): RequestKind {
     case apiKeys.ReadShareGroupStateSummary:
       return "coordination";
     default:
-      return "exclusive";
+      return WAITS_BY_KEY.get(apiKey) ?? "exclusive";
   }
 }
 

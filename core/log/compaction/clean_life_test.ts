@@ -10,6 +10,7 @@ import {
 } from "../../testing/sweeps/compaction_model.ts";
 import {
   bytesOf,
+  createTestLog,
   openTestLogs,
   testTopicConfig,
   TOPIC_ID,
@@ -44,13 +45,7 @@ function inWorld(
 ): Promise<void> {
   const sim = simHost(5);
   return sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config: topicConfig,
-    });
+    const { dirs, log } = await createTestLog(sim.host, topicConfig);
     await run({ sim, dirs, log, model: new CompactionModel(sim.host) });
     dirs.abandon();
   });

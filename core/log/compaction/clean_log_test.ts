@@ -6,9 +6,9 @@ import {
   limitWorkSpace,
 } from "../../testing/sweeps/compaction_model.ts";
 import {
+  createTestLog,
   openTestLogs,
   testTopicConfig,
-  TOPIC_ID,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import type { LogDirs } from "../directories/log_dirs.ts";
@@ -154,13 +154,9 @@ class Life {
 
   async live(steps: readonly Step[]): Promise<void> {
     const { host } = this.#sim;
-    this.#dirs = await openTestLogs(host, { topicConfig: CONFIG });
-    this.#log = this.#dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config: CONFIG,
-    });
+    const { dirs, log } = await createTestLog(host, CONFIG);
+    this.#dirs = dirs;
+    this.#log = log;
     for (const each of steps) await this.#take(each);
     this.#model.check(this.#log);
     await sleep(host.clock, 1000);

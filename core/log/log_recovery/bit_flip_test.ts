@@ -14,10 +14,10 @@ import {
 } from "../../platform/record/record_batch.ts";
 import {
   appendTest,
+  createTestLog,
   openTestLogs,
   readAll,
   testTopicConfig,
-  TOPIC_ID,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
@@ -39,13 +39,7 @@ const CRC_POSITION = 17;
 async function stopped(): Promise<SimHost> {
   const sim = simHost(3);
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: CONFIG });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config: CONFIG,
-    });
+    const { dirs, log } = await createTestLog(sim.host, CONFIG);
     for (let i = 0; i < RECORD_COUNT; i++) {
       appendTest(log, [`value ${i}`], {
         timestampMs: 1_000_000 + i,

@@ -2,6 +2,7 @@ import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   appendTest,
+  createTestLog,
   openTestLogs,
   readAll,
   testTopicConfig,
@@ -135,13 +136,7 @@ Deno.test("after a kill a start reads little of large batches", async () => {
     const sim = simHost(1);
     const large = testTopicConfig({ "segment.bytes": 10_000_000 });
     await sim.run(async () => {
-      const dirs = await openTestLogs(sim.host, { topicConfig: large });
-      const log = dirs.createLog({
-        topic: "t",
-        partition: 0,
-        topicId: TOPIC_ID,
-        config: large,
-      });
+      const { log } = await createTestLog(sim.host, large);
       for (let i = 0; i < 20; i++) appendTest(log, ["x".repeat(100_000)]);
       await log.flush(); // Synced, but not recorded in any checkpoint.
     });

@@ -46,13 +46,7 @@ async function recovered(
 ): Promise<void> {
   const sim = simHost(1);
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config,
-    });
+    const { dirs, log } = await createTestLog(sim.host, config);
     const append = (i: number) =>
       appendTest(log, [`value ${i}`], {
         leaderEpoch: i >> 2,
@@ -436,13 +430,7 @@ Deno.test("recovery rebuilds the aborted transactions", async () => {
   const sim = simHost(1);
   const marker = { leaderEpoch: 0, nowMs: 5, origin: "coordinator" } as const;
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config,
-    });
+    const { dirs, log } = await createTestLog(sim.host, config);
     const transaction = { producerEpoch: 0, isTransactional: true } as const;
     for (let i = 0; i < 4; i++) {
       const ids = { ...transaction, producerId: i, baseSequence: 0 };
@@ -495,13 +483,7 @@ Deno.test("old segments that return after a restart at a higher offset are not r
     const sim = simHost(seed);
     const open = () => openTestLogs(sim.host, { topicConfig: config });
     await sim.run(async () => {
-      const dirs = await open();
-      const log = dirs.createLog({
-        topic: "t",
-        partition: 0,
-        topicId: TOPIC_ID,
-        config,
-      });
+      const { dirs, log } = await createTestLog(sim.host, config);
       appendTest(log, ["flushed"]);
       await log.flush();
       appendTest(log, ["unflushed".repeat(20)]);

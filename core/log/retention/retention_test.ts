@@ -7,6 +7,7 @@ import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
   appendTest,
   bytesOf,
+  createTestLog,
   openTestLogs,
   readAll,
   testBatch,
@@ -438,13 +439,7 @@ Deno.test("a crash while the only segment is deleted on a full disk keeps the lo
       "file.delete.delay.ms": 10,
     });
     await sim.run(async () => {
-      const dirs = await openTestLogs(sim.host, { topicConfig: config });
-      const log = dirs.createLog({
-        topic: "t",
-        partition: 0,
-        topicId: TOPIC_ID,
-        config,
-      });
+      const { log } = await createTestLog(sim.host, config);
       appendTest(log, ["x".repeat(10_000)], { timestampMs: 5 });
       await log.flush();
       sim.disk.capacityBytes = sim.disk.usedBytes;

@@ -7,10 +7,10 @@ import { encodeEndTransactionMarker } from "../../platform/record/control_record
 import { setBaseOffset } from "../../platform/record/record_batch.ts";
 import {
   appendTest,
+  createTestLog,
   openTestLogs,
   readAll,
   testTopicConfig,
-  TOPIC_ID,
   valuesOf,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
@@ -37,13 +37,7 @@ async function stoppedBroker(): Promise<{
 }> {
   const sim = simHost(1);
   return await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: CONFIG });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config: CONFIG,
-    });
+    const { dirs, log } = await createTestLog(sim.host, CONFIG);
     for (let i = 0, sequence = 0; i < RECORD_COUNT; i++) {
       appendTest(log, [`value ${i}`], {
         timestampMs: 1_000_000 + i,

@@ -1,9 +1,8 @@
 import { match, ok, strictEqual } from "node:assert/strict";
 import {
   appendTest,
-  openTestLogs,
+  createTestLog,
   testTopicConfig,
-  TOPIC_ID,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import { canDump } from "./dump.ts";
@@ -19,13 +18,7 @@ async function closedLog(): Promise<SimHost> {
     "segment.bytes": 1000,
   });
   await sim.run(async () => {
-    const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    const log = dirs.createLog({
-      topic: "t",
-      partition: 0,
-      topicId: TOPIC_ID,
-      config,
-    });
+    const { dirs, log } = await createTestLog(sim.host, config);
     for (let i = 0; i < 20; i++) {
       appendTest(log, ["some value"], { timestampMs: 1000 + i });
     }

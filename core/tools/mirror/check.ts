@@ -12,7 +12,7 @@ import type { Record } from "../../platform/record/record.ts";
 import { type Place, recordsFrom } from "../../client/batches/fetch_batches.ts";
 import type { Found } from "./offsets/offset_map.ts";
 import { differenceOf } from "../transfer/same_record.ts";
-import type { Mirrored } from "./flow_status.ts";
+import type { MirroredTopic } from "./mirrored_topic.ts";
 import { isCompacted } from "./topic_settings.ts";
 import { type Span, spansOf } from "../../client/topic_lookups.ts";
 import { hasName } from "../inventory/read_errors.ts";
@@ -66,7 +66,7 @@ class Walk {
  * @param position The offset up to which it is mirrored; `Infinity` if unknown.
  */
 export function checkPartition(
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   partition: number,
   wanted: Span,
   position: number,
@@ -94,12 +94,13 @@ async function* laterRecords(
 }
 
 async function checkOnce(
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   partition: number,
   wanted: Span,
   position: number,
 ): Promise<Verdict> {
-  const { link: { source, target }, topic, copyName, keepsOffsets } = mirrored;
+  const { clients: { source, target }, topic, copyName, keepsOffsets } =
+    mirrored;
   const there = { topic: copyName, partition }, here = { topic, partition };
   const [copy] = await spansOf(target, [there], "read_committed");
   const [[own], [written]] = await Promise.all([

@@ -4,94 +4,110 @@
 // second recovery path.
 
 import { Serial } from "../../platform/base/serial.ts";
-import { Alarm } from "./alarm.ts";
-import type { Link } from "./link.ts";
+import { Sleeper } from "./sleeper.ts";
+import type { FlowClients } from "./clients.ts";
 import type { RateLimit } from "./rate_limit.ts";
 import { SourceReader } from "./source/source_reader.ts";
-import type { Pair, Piece, Sink, Track, Troubles } from "./source/track.ts";
-import { isPassing, stopsOnlyPartition } from "./topic_errors.ts";
+import type {
+  FetchedBatches,
+  MirroredPartition,
+  Sink,
+  TopicMapping,
+} from "./partition.ts";
+import { isRetriable, stopsOnlyPartition } from "./topic_errors.ts";
 import { refresh } from "../../client/topic_lookups.ts";
 
 const VERIFY_MS = 5000;
 
 interface CopierEvents {
-  /** Whether a partition may stop alone, which only `Track.stopped` shows. Otherwise its topic stops. */
+  /** Whether a partition may stop alone, which only its field `stopped` shows. Otherwise its topic stops. */
   readonly stopsPartitions?: boolean;
   /** Called when a topic is no longer mirrored. */
-  readonly onTrouble: (topic: string, error: Error) => void;
+  readonly onTopicError: (topic: string, error: Error) => void;
   /** Called when a source broker has responded (`null`) or has failed to. */
   readonly onLeader?: (id: number, failure: Error | null) => void;
   /** Called and awaited before mirroring continues without some records. */
   readonly onMissed: (topic: string, what: string) => void | Promise<void>;
 }
 
-export class Copier<T extends Track = Track> {
-  readonly #link: Link;
-  readonly #sink: Sink<T>;
-  readonly #reader: SourceReader<T>;
+export class Copier {
+  readonly #clients: FlowClients;
+  readonly #sink: Sink;
+  readonly #reader: SourceReader;
   readonly #events: CopierEvents;
-  readonly #alarm: Alarm;
-  readonly #turns = new Serial();
-  readonly #topics = new Map<string, Track[]>();
+  readonly #sleeper: Sleeper;
+  readonly #serial = new Serial();
+  readonly #topics = new Map<string, MirroredPartition[]>();
   /** Topics whose metadata is still cached. */
   #dropped = new Set<string>();
   #verifiedMs: number;
 
   constructor(
-    link: Link,
-    sink: Sink<T>,
-    pace: RateLimit,
+    clients: FlowClients,
+    sink: Sink,
+    rateLimit: RateLimit,
     events: CopierEvents,
   ) {
-    this.#link = link;
+    this.#clients = clients;
     this.#sink = sink;
     this.#events = events;
-    this.#reader = new SourceReader(link.source, pace, sink.isCommittedOnly);
-    this.#alarm = new Alarm(link.host.clock);
-    this.#verifiedMs = link.host.clock.monotonicMs();
+    this.#reader = new SourceReader(
+      clients.source,
+      rateLimit,
+      sink.isCommittedOnly,
+    );
+    this.#sleeper = new Sleeper(clients.host.clock);
+    this.#verifiedMs = clients.host.clock.monotonicMs();
   }
 
-  /** Each topic's tracks are in partition order. */
-  get topics(): ReadonlyMap<string, readonly Track[]> {
+  /** Each topic's partitions, in order. */
+  get topics(): ReadonlyMap<string, readonly MirroredPartition[]> {
     return this.#topics;
   }
 
   get isClosed(): boolean {
-    return this.#link.isClosed;
+    return this.#clients.isClosed;
   }
 
-  async add(pairs: readonly Pair[]): Promise<void> {
-    const { source, target, flow: { names } } = this.#link;
+  async add(mappings: readonly TopicMapping[]): Promise<void> {
+    const { source, target, flow: { names } } = this.#clients;
     const dropped = this.#dropped;
     this.#dropped = new Set();
-    await refresh(source, pairs.map(({ topic }) => topic), dropped);
+    await refresh(source, mappings.map(({ topic }) => topic), dropped);
     await refresh(
       target,
-      pairs.map(({ copy }) => copy),
+      mappings.map(({ copy }) => copy),
       new Set(dropped.values().map((topic) => names.copyOf(topic))),
     );
-    const opened = await this.#inTurn(() => this.#sink.open(pairs));
-    for (const [index, tracks] of opened.entries()) {
-      const { topic } = pairs[index];
-      if (tracks instanceof Error) this.#events.onTrouble(topic, tracks);
-      else if (!this.isClosed) {
-        this.#topics.set(topic, this.#withUnwritable(pairs[index], tracks));
-        for (const track of tracks) this.#reader.add(track);
+    const opened = await this.#serially(() => this.#sink.open(mappings));
+    for (const [index, partitions] of opened.entries()) {
+      const { topic } = mappings[index];
+      if (partitions instanceof Error) {
+        this.#events.onTopicError(topic, partitions);
+      } else if (!this.isClosed) {
+        this.#topics.set(
+          topic,
+          this.#withUnwritable(mappings[index], partitions),
+        );
+        for (const partition of partitions) this.#reader.add(partition);
       }
     }
-    this.#reader.askLeaders();
+    this.#reader.sendFetches();
   }
 
-  #withUnwritable(pair: Pair, opened: readonly Track[]): Track[] {
-    const { topic, partitionCount, unwritable } = pair;
-    const atMs = this.#link.host.clock.monotonicMs();
+  #withUnwritable(
+    mapping: TopicMapping,
+    opened: readonly MirroredPartition[],
+  ): MirroredPartition[] {
+    const { topic, partitionCount, unwritable } = mapping;
+    const atMs = this.#clients.host.clock.monotonicMs();
     const stopped = [...unwritable ?? []]
       .filter(([partition]) => partition < partitionCount)
-      .map(([partition, error]): Track => ({
+      .map(([partition, error]): MirroredPartition => ({
         topic,
         partition,
-        pair,
-        seam: null,
+        mapping,
+        lastBatch: null,
         position: 0,
         sourceEnd: -1,
         stopped: { error, atMs },
@@ -101,50 +117,57 @@ export class Copier<T extends Track = Track> {
   }
 
   drop(topic: string): void {
-    for (const track of this.#topics.get(topic) ?? []) this.#reader.drop(track);
+    for (const partition of this.#topics.get(topic) ?? []) {
+      this.#reader.drop(partition);
+    }
     if (this.#topics.delete(topic)) this.#dropped.add(topic);
   }
 
   /** Mirrors the source's next records, or waits a while for some. */
   async round(): Promise<void> {
-    const { clock } = this.#link.host;
-    const { pieces, troubles, leaders } = await this.#reader.poll();
+    const { clock } = this.#clients.host;
+    const { fetches, errors, leaders } = await this.#reader.poll();
     const beganMs = clock.monotonicMs();
-    const isBehind = pieces.some(({ track, next }) => next < track.sourceEnd);
-    this.#meet(troubles);
+    const isBehind = fetches.some(({ partition, next }) =>
+      next < partition.sourceEnd
+    );
+    this.#handleErrors(errors);
     for (const [id, failure] of leaders) this.#events.onLeader?.(id, failure);
-    await this.#inTurn(async () => {
-      await this.#write(pieces.filter(({ track }) => this.#reader.has(track)));
+    await this.#serially(async () => {
+      await this.#write(
+        fetches.filter(({ partition }) => this.#reader.has(partition)),
+      );
       if (this.isClosed || beganMs - this.#verifiedMs < VERIFY_MS) return;
       this.#verifiedMs = beganMs;
-      this.#meet(await this.#sink.verify(this.#reader.tracks));
+      this.#handleErrors(await this.#sink.verify(this.#reader.partitions));
     });
-    for (const { batches: [first] } of pieces) {
-      if (first !== undefined) this.#link.memory.fetched.give(first);
+    for (const { batches: [first] } of fetches) {
+      if (first !== undefined) this.#clients.memory.fetched.give(first);
     }
-    const restMs = beganMs + this.#sink.gatherMs - clock.monotonicMs();
-    if (pieces.length > 0 && !isBehind && restMs > 0 && !this.isClosed) {
-      await this.#alarm.sleep(restMs);
+    const lingerMs = beganMs + this.#sink.lingerMs - clock.monotonicMs();
+    if (fetches.length > 0 && !isBehind && lingerMs > 0 && !this.isClosed) {
+      await this.#sleeper.sleep(lingerMs);
     }
   }
 
   /** Stops once the in-flight writes are safe, or after a timeout. */
-  async finish(longestMs: number): Promise<void> {
-    const cancel = this.#link.host.clock.after(longestMs, () => this.close());
-    void this.#turns.run(() => this.close());
-    while (!this.isClosed) await this.#alarm.sleep(longestMs);
+  async finish(timeoutMs: number): Promise<void> {
+    const { clock } = this.#clients.host;
+    const cancel = clock.after(timeoutMs, () => this.close());
+    void this.#serial.run(() => this.close());
+    while (!this.isClosed) await this.#sleeper.sleep(timeoutMs);
     cancel();
   }
 
   close(): void {
     for (const topic of this.#topics.keys()) this.drop(topic);
-    this.#link.close();
-    this.#reader.wake();
-    this.#alarm.ring();
+    this.#clients.close();
+    this.#reader.wakeUp();
+    this.#sleeper.wakeUp();
   }
 
-  #inTurn<R>(work: () => Promise<R>): Promise<R> {
-    return this.#turns.run(() =>
+  #serially<R>(work: () => Promise<R>): Promise<R> {
+    return this.#serial.run(() =>
       work().catch((error) => {
         this.close();
         throw error;
@@ -152,30 +175,32 @@ export class Copier<T extends Track = Track> {
     );
   }
 
-  async #write(pieces: readonly Piece<T>[]): Promise<void> {
-    for (const { track, from, next, batches } of pieces) {
-      if (batches.length > 0 || (track.pair.isNew && from === 0)) continue;
+  async #write(fetches: readonly FetchedBatches[]): Promise<void> {
+    for (const { partition: mirrored, from, next, batches } of fetches) {
+      const { topic, partition, mapping } = mirrored;
+      if (batches.length > 0 || (mapping.isNew && from === 0)) continue;
       await this.#events.onMissed(
-        track.topic,
-        `offsets ${from} to ${next - 1} of partition ${track.partition} were ` +
+        topic,
+        `offsets ${from} to ${next - 1} of partition ${partition} were ` +
           "deleted at the source before they were mirrored",
       );
     }
-    if (pieces.length > 0) this.#meet(await this.#sink.write(pieces));
+    if (fetches.length > 0) this.#handleErrors(await this.#sink.write(fetches));
   }
 
-  #meet(troubles: Troubles<T>): void {
-    for (const [track, error] of troubles) {
-      const tracks = this.#topics.get(track.topic);
-      if (!tracks?.includes(track)) continue;
-      this.#reader.drop(track);
-      track.stopped = { error, atMs: this.#link.host.clock.monotonicMs() };
+  #handleErrors(errors: Map<MirroredPartition, Error>): void {
+    const { clock } = this.#clients.host;
+    for (const [partition, error] of errors) {
+      const partitions = this.#topics.get(partition.topic);
+      if (!partitions?.includes(partition)) continue;
+      this.#reader.drop(partition);
+      partition.stopped = { error, atMs: clock.monotonicMs() };
       const continues = this.#events.stopsPartitions &&
-        stopsOnlyPartition(error, track.pair.topicId) &&
-        (isPassing(error) || tracks.some(({ stopped }) => !stopped));
+        stopsOnlyPartition(error, partition.mapping.topicId) &&
+        (isRetriable(error) || partitions.some(({ stopped }) => !stopped));
       if (continues) continue;
-      this.drop(track.topic);
-      this.#events.onTrouble(track.topic, error);
+      this.drop(partition.topic);
+      this.#events.onTopicError(partition.topic, error);
     }
   }
 }

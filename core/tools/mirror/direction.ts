@@ -2,7 +2,7 @@
 
 import type { Flow } from "./flows.ts";
 import type { Admin } from "../../client/admin.ts";
-import type { Link } from "./link.ts";
+import type { FlowClients } from "./clients.ts";
 
 export interface Direction {
   readonly flow: Flow;
@@ -19,7 +19,7 @@ export interface Direction {
  */
 export type Stage = "exact" | "translated" | "cutover";
 
-export function forwardOf({ flow, source, target }: Link): Direction {
+export function forwardOf({ flow, source, target }: FlowClients): Direction {
   return {
     flow,
     isBack: false,
@@ -30,7 +30,7 @@ export function forwardOf({ flow, source, target }: Link): Direction {
   };
 }
 
-export function backwardOf({ flow, source, target }: Link): Direction {
+export function backwardOf({ flow, source, target }: FlowClients): Direction {
   return {
     flow,
     isBack: true,

@@ -4,9 +4,9 @@
 import type { Clock } from "../../platform/host/host.ts";
 import { ERROR } from "../../platform/logging/logger.ts";
 import type { FlowLog } from "./flow_log.ts";
-import type { Ledger } from "./offsets/ledger.ts";
-import type { Track } from "./source/track.ts";
-import { isPassing } from "./topic_errors.ts";
+import type { StateStore } from "./state_store.ts";
+import type { MirroredPartition } from "./partition.ts";
+import { isRetriable } from "./topic_errors.ts";
 
 /** How long a failure that may be transient lasts before it is reported. */
 const REPORT_AFTER_MS = 10_000;
@@ -16,20 +16,20 @@ const BACKOFF_MAX_MS = 10_000;
 interface Failure {
   /** When a partition of the topic first stopped or became unreadable. */
   readonly sinceMs: number;
-  /** What the ledger and the log have. */
+  /** What the state store and the log have. */
   reported?: string;
 }
 
 export class FailedPartitions {
   readonly #clock: Clock;
-  readonly #ledger: Ledger;
+  readonly #store: StateStore;
   readonly #log: FlowLog;
   /** By topic. */
   readonly #failures = new Map<string, Failure>();
 
-  constructor(clock: Clock, ledger: Ledger, log: FlowLog) {
+  constructor(clock: Clock, store: StateStore, log: FlowLog) {
     this.#clock = clock;
-    this.#ledger = ledger;
+    this.#store = store;
     this.#log = log;
   }
 
@@ -38,9 +38,12 @@ export class FailedPartitions {
   }
 
   /** The backoff is as long as the failure has lasted, within limits. */
-  isDueForRetry(topic: string, tracks: readonly Track[]): boolean {
+  isDueForRetry(
+    topic: string,
+    partitions: readonly MirroredPartition[],
+  ): boolean {
     const failure = this.#failures.get(topic);
-    const atMs = tracks.find(({ stopped }) => stopped)?.stopped?.atMs;
+    const atMs = partitions.find(({ stopped }) => stopped)?.stopped?.atMs;
     if (failure === undefined || atMs === undefined) return false;
     const lastedMs = Math.max(atMs - failure.sinceMs, BACKOFF_MIN_MS);
     return this.#clock.monotonicMs() - atMs >=
@@ -49,14 +52,14 @@ export class FailedPartitions {
 
   /** @param isOnTrial Whether a topic has a partition that has made no progress since it was opened. */
   async report(
-    running: ReadonlyMap<string, readonly Track[]>,
+    running: ReadonlyMap<string, readonly MirroredPartition[]>,
     isOnTrial: (topic: string) => boolean,
   ): Promise<void> {
     for (const topic of this.#failures.keys()) {
       if (!running.has(topic)) this.#failures.delete(topic);
     }
-    for (const [topic, tracks] of running) {
-      const failed = tracks.find(({ stopped, readFailure }) =>
+    for (const [topic, partitions] of running) {
+      const failed = partitions.find(({ stopped, readFailure }) =>
         stopped ?? readFailure
       );
       if (failed !== undefined) await this.#onFailed(failed);
@@ -65,29 +68,31 @@ export class FailedPartitions {
   }
 
   async #onFailed(
-    { topic, partition, stopped, readFailure }: Track,
+    { topic, partition, stopped, readFailure }: MirroredPartition,
   ): Promise<void> {
     const failure = this.#failures.get(topic) ??
       { sinceMs: stopped?.atMs ?? readFailure!.sinceMs };
     this.#failures.set(topic, failure);
     const isEarly =
       this.#clock.monotonicMs() - failure.sinceMs < REPORT_AFTER_MS;
-    if (isEarly && (stopped === undefined || isPassing(stopped.error))) return;
+    if (isEarly && (stopped === undefined || isRetriable(stopped.error))) {
+      return;
+    }
     const reason = stopped === undefined
       ? `partition ${partition} waits, and readable partitions continue: ${
         readFailure!.reason
       }`
       : `partition ${partition} is stopped, and healthy partitions continue: ${stopped.error.message}`;
     if (reason === failure.reported) return;
-    await this.#ledger.changeNote(topic, { stopped: reason });
+    await this.#store.changeNote(topic, { stopped: reason });
     failure.reported = reason;
-    this.#log.say(`${topic}: ${reason}`, ERROR);
+    this.#log.note(`${topic}: ${reason}`, ERROR);
   }
 
   async #onRecovered(topic: string): Promise<void> {
     if (this.reasonOf(topic) !== undefined) {
-      await this.#ledger.changeNote(topic, { stopped: undefined });
-      this.#log.say(`${topic} resumes`);
+      await this.#store.changeNote(topic, { stopped: undefined });
+      this.#log.note(`${topic} resumes`);
     }
     this.#failures.delete(topic);
   }

@@ -143,7 +143,7 @@ export const MIRROR_ALL_DEFAULTS: Readonly<Record<string, string>> = {
 
 export type FlowConfig = Values<typeof flowConfig>;
 
-type Duty =
+type Task =
   | "refresh.topics"
   | "sync.topic.configs"
   | "sync.topic.acls"
@@ -154,8 +154,8 @@ type Duty =
 const INTERVAL_MIN_MS = 100;
 
 /** The interval of a periodic task; `null` if it is disabled. */
-export function intervalMs(config: FlowConfig, duty: Duty): number | null {
-  const seconds = config[`${duty}.interval.seconds`];
-  if (!config[`${duty}.enabled`] || seconds < 0) return null;
+export function intervalMs(config: FlowConfig, task: Task): number | null {
+  const seconds = config[`${task}.interval.seconds`];
+  if (!config[`${task}.enabled`] || seconds < 0) return null;
   return Math.max(seconds * 1000, INTERVAL_MIN_MS);
 }

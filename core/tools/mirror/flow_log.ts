@@ -8,30 +8,30 @@ import {
   WARN,
 } from "../../platform/logging/logger.ts";
 import type { Clock } from "../../platform/host/host.ts";
-import { isPassing } from "./topic_errors.ts";
+import { isRetriable } from "./topic_errors.ts";
 
 /** How long a transient error is tolerated before it is logged. */
-const PATIENCE_MS = 5000;
+const LOG_AFTER_MS = 5000;
 /** Lines name topics, which come and go. */
-const SAID_MAX = 10_000;
+const LOGGED_MAX = 10_000;
 
 export class FlowLog {
   readonly #clock: Clock;
-  readonly #troubles = new Map<
+  readonly #problems = new Map<
     string,
-    { readonly sinceMs: number; said: string | null }
+    { readonly sinceMs: number; logged: string | null }
   >();
-  readonly #said = new Set<string>();
+  readonly #logged = new Set<string>();
 
-  constructor(clock: Clock, readonly say: Logger) {
+  constructor(clock: Clock, readonly note: Logger) {
     this.#clock = clock;
   }
 
-  sayOnce(line: string, facts: LineFacts = WARN): void {
-    if (!this.#said.has(line)) this.say(line, facts);
-    this.#said.add(line);
-    if (this.#said.size > SAID_MAX) {
-      this.#said.delete(this.#said.values().next().value!);
+  noteOnce(line: string, facts: LineFacts = WARN): void {
+    if (!this.#logged.has(line)) this.note(line, facts);
+    this.#logged.add(line);
+    if (this.#logged.size > LOGGED_MAX) {
+      this.#logged.delete(this.#logged.values().next().value!);
     }
   }
 
@@ -43,16 +43,16 @@ export class FlowLog {
     const error = asError(thrown), nowMs = this.#clock.monotonicMs();
     const isUnreachable = error instanceof ClusterUnreachableError;
     if (isUnreachable && !isCluster) return;
-    const trouble = this.#troubles.get(subject) ??
-      { sinceMs: nowMs, said: null };
-    this.#troubles.set(subject, trouble);
-    const isQuiet = isPassing(error)
-      ? trouble.said !== null ||
-        (!isUnreachable && nowMs - trouble.sinceMs < PATIENCE_MS)
-      : trouble.said === error.message;
+    const problem = this.#problems.get(subject) ??
+      { sinceMs: nowMs, logged: null };
+    this.#problems.set(subject, problem);
+    const isQuiet = isRetriable(error)
+      ? problem.logged !== null ||
+        (!isUnreachable && nowMs - problem.sinceMs < LOG_AFTER_MS)
+      : problem.logged === error.message;
     if (isQuiet) return;
-    trouble.said = error.message;
-    this.say(
+    problem.logged = error.message;
+    this.note(
       `${subject}: ${error.message.replace(/\.$/, "")}; trying again`,
       WARN,
     );
@@ -60,11 +60,13 @@ export class FlowLog {
 
   /** For a subject that no longer exists. */
   forget(subject: string): void {
-    this.#troubles.delete(subject);
+    this.#problems.delete(subject);
   }
 
   worked(subject: string): void {
-    if (this.#troubles.get(subject)?.said) this.say(`${subject}: works again`);
-    this.#troubles.delete(subject);
+    if (this.#problems.get(subject)?.logged) {
+      this.note(`${subject}: works again`);
+    }
+    this.#problems.delete(subject);
   }
 }

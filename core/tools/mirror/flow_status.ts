@@ -3,154 +3,19 @@
 
 import { asError } from "../../client/client_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import {
-  type Mark,
-  markOf,
-  NO_MARK,
-  sourceOf,
-  sourceText,
-} from "./sink/mirror_calls.ts";
-import { Ledger, SHARE_COUNT, shareOf } from "./offsets/ledger.ts";
-import type { Link } from "./link.ts";
-import { type Found, OffsetMap, subjectOf } from "./offsets/offset_map.ts";
-import {
-  knownNames,
-  knownTopic,
-  refresh,
-  spansOf,
-} from "../../client/topic_lookups.ts";
-import { mayBeSameTopic } from "../transfer/topic_identity.ts";
-import { describe, type Described } from "../inventory/topics.ts";
+import { SHARD_COUNT, shardOf, StateStore } from "./state_store.ts";
+import type { FlowClients } from "./clients.ts";
+import { knownNames, knownTopic, refresh } from "../../client/topic_lookups.ts";
+import { describe } from "../inventory/topics.ts";
 import { probeSource } from "./failover/source_probe.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { isDenied, orThrow } from "../inventory/read_errors.ts";
-import {
-  nextState,
-  stateOf,
-  type TopicEvent,
-  type TopicState,
-} from "./topic_state.ts";
-
-/** A source topic and its mirror topic, either of which may be missing. */
-export class Mirrored {
-  readonly copyName: string;
-  readonly keepsOffsets: boolean;
-  /** Only `transition` changes the mark and the state. */
-  mark: Mark;
-  state: TopicState;
-
-  constructor(
-    readonly link: Link,
-    readonly ledger: Ledger,
-    readonly topic: string,
-    readonly original: Described | null,
-    public copy: Described | null,
-  ) {
-    this.copyName = link.flow.names.copyOf(topic);
-    this.mark = copy === null ? NO_MARK : markOf(copy.settings);
-    const from = sourceOf(this.mark);
-    this.keepsOffsets = this.mark.state !== "none" && from.topic === topic &&
-      from.alias === link.flow.source.alias;
-    this.state = stateOf({
-      existsOnTarget: copy !== null,
-      mark: this.#markState,
-      wasPromoted: ledger.wasPromoted(topic),
-      isSourceMarked: this.isSourceMarked,
-      hasReturnEntry: ledger.returning(topic) !== null,
-    });
-  }
-
-  allows(event: TopicEvent): boolean {
-    return nextState(this.state, event) !== null;
-  }
-
-  /** Whether a failback by truncation has made the source topic follow the target. */
-  get isSourceMarked(): boolean {
-    return this.keepsOffsets && this.original !== null &&
-      markOf(this.original.settings).source.startsWith(
-        sourceText(this.link.flow.target.alias, this.copy!),
-      );
-  }
-
-  get lacksPartitions(): boolean {
-    return this.copy!.partitions.length < this.original!.partitions.length;
-  }
-
-  /** Reads the partitions and settings of the mirror topic again. */
-  async reloadCopy(): Promise<void> {
-    const { target } = this.link;
-    await refresh(target, [this.copyName]);
-    this.copy = orThrow((await describe(target, [this.copyName]))[0]) ??
-      this.copy;
-  }
-
-  /** Whether the topic on the target is this flow's mirror topic. */
-  get isCopied(): boolean {
-    return this.keepsOffsets || this.map(0) !== null;
-  }
-
-  /** Whether the source is reachable and has the same topic that was mirrored. */
-  get hasOriginal(): boolean {
-    const id = this.keepsOffsets
-      ? sourceOf(this.mark).topicId
-      : this.map(0)?.origin.sourceId;
-    return this.original !== null &&
-      mayBeSameTopic(id ?? this.original.topicId, this.original.topicId);
-  }
-
-  /** Like `Mark.state`, for both kinds of mirror topic. */
-  get #markState(): Mark["state"] {
-    if (this.keepsOffsets) return this.mark.state;
-    if (!this.isCopied) return "none";
-    const offsets = this.ledger.promotedOffsets(this.topic);
-    return offsets === null
-      ? "copy"
-      : offsets.length === 0
-      ? "closed"
-      : "promoted";
-  }
-
-  /** The mirror topic's end offsets at its promotion; empty before that. */
-  get promotedOffsets(): readonly number[] {
-    return (this.keepsOffsets
-      ? this.mark.promotedOffsets
-      : this.ledger.promotedOffsets(this.topic)) ?? [];
-  }
-
-  map(partition: number): OffsetMap | null {
-    if (this.keepsOffsets || this.copy === null) return null;
-    const map = OffsetMap.load(
-      this.ledger.slots(subjectOf({ topic: this.topic, partition })),
-    );
-    return map !== null && mayBeSameTopic(map.origin.copyId, this.copy.topicId)
-      ? map
-      : null;
-  }
-
-  /** The offsets up to which the source partitions are mirrored. */
-  async positions(): Promise<readonly number[]> {
-    const partitions = this.copy?.partitions ?? [];
-    if (!this.keepsOffsets) {
-      return partitions.map(({ partition }) =>
-        this.map(partition)?.position ?? 0
-      );
-    }
-    return this.mark.promotedOffsets ??
-      (await spansOf(this.link.target, partitions)).map(({ end }) => end);
-  }
-
-  /** Translates one partition's offsets between the two sides. */
-  translation(partition: number): Pick<OffsetMap, "inCopy" | "atSource"> {
-    const plain = (offset: number): Found | null =>
-      this.keepsOffsets ? { offset, isExact: true } : null;
-    return this.map(partition) ?? { inCopy: plain, atSource: plain };
-  }
-}
+import { MirroredTopic } from "./mirrored_topic.ts";
 
 export interface FlowStatus {
   /** Why the source could not be reached; `null` if it was. */
   readonly sourceError: Error | null;
-  readonly topics: readonly Mirrored[];
+  readonly topics: readonly MirroredTopic[];
 }
 
 /**
@@ -159,11 +24,11 @@ export interface FlowStatus {
  * @throws {ClusterUnreachableError} If the target is unreachable.
  */
 export async function survey(
-  link: Link,
+  clients: FlowClients,
   only: readonly string[] = [],
   isUrgent = false,
 ): Promise<FlowStatus> {
-  const { source, target, flow: { names } } = link;
+  const { source, target, flow: { names } } = clients;
   const readSource = async (): Promise<void> => {
     if (isUrgent) await probeSource(source.cluster);
     await refresh(source, null);
@@ -172,14 +37,14 @@ export async function survey(
     readSource().then(() => null, asError),
     refresh(target, null),
   ]);
-  const ledgers = Array.from(
-    { length: SHARE_COUNT },
-    (_, share) => new Ledger(target, names.ledger, share),
+  const stores = Array.from(
+    { length: SHARD_COUNT },
+    (_, shard) => new StateStore(target, names.stateTopic, shard),
   );
-  if (knownTopic(target, names.ledger) !== null) {
-    await Promise.all(ledgers.map((ledger) => ledger.read()));
+  if (knownTopic(target, names.stateTopic) !== null) {
+    await Promise.all(stores.map((store) => store.read()));
   }
-  await new Heartbeats(link).classify();
+  await new Heartbeats(clients).classify();
   const chosen = [
     ...new Set([
       ...knownNames(source).filter((topic) => names.choosesTopic(topic)),
@@ -195,9 +60,9 @@ export async function survey(
     describe(target, chosen.map((topic) => names.copyOf(topic))),
   ]);
   const topics = chosen.map((topic, index) =>
-    new Mirrored(
-      link,
-      ledgers[shareOf(topic)],
+    new MirroredTopic(
+      clients,
+      stores[shardOf(topic)],
       topic,
       orThrow(originals[index] ?? null),
       orThrow(copies[index]),
@@ -210,29 +75,29 @@ export async function survey(
 }
 
 /**
- * With translated offsets, only the ledger identifies a mirror topic.
+ * With translated offsets, only the state topic identifies a mirror topic.
  *
- * @returns What is unknown because ACLs hide the ledger; `null` if nothing.
+ * @returns What is unknown because ACLs hide the state topic; `null` if nothing.
  */
-export async function hiddenLedger(
-  { target, flow }: Link,
-  topics: readonly Mirrored[],
+export async function hiddenStateTopic(
+  { target, flow }: FlowClients,
+  topics: readonly MirroredTopic[],
 ): Promise<string | null> {
-  const { ledger } = flow.names;
-  const unmarked = topics.find((each) => each.copy !== null && !each.isCopied);
-  if (unmarked === undefined || knownTopic(target, ledger) !== null) {
+  const { stateTopic } = flow.names;
+  const unknown = topics.find((each) => each.copy !== null && !each.isCopied);
+  if (unknown === undefined || knownTopic(target, stateTopic) !== null) {
     return null;
   }
-  const [{ error }] = await target.describeTopics([ledger]);
+  const [{ error }] = await target.describeTopics([stateTopic]);
   return isDenied(error)
-    ? `cannot tell whether ${unmarked.copyName} on ${flow.target.alias} is a mirror topic: this user needs Read on topic ${ledger} there`
+    ? `cannot tell whether ${unknown.copyName} on ${flow.target.alias} is a mirror topic: this user needs Read on topic ${stateTopic} there`
     : null;
 }
 
 /** @throws {KafkaError} If a topic was named that no flow has. */
 export function checkNamed(
   only: readonly string[],
-  topics: readonly Mirrored[],
+  topics: readonly MirroredTopic[],
 ): void {
   const missing = only.find((name) =>
     !topics.some(({ topic, copyName }) => name === topic || name === copyName)

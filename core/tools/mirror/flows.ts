@@ -28,7 +28,7 @@ import { Names } from "./names.ts";
 import { isRegistryKey } from "../../platform/config/client/client_keys.ts";
 
 /** A cluster, and how it is reached. */
-export interface Site {
+export interface ClusterConfig {
   readonly alias: string;
   readonly client: ReadonlyMap<string, string>;
 }
@@ -36,8 +36,8 @@ export interface Site {
 export interface Flow {
   /** `a->b`. */
   readonly name: string;
-  readonly source: Site;
-  readonly target: Site;
+  readonly source: ClusterConfig;
+  readonly target: ClusterConfig;
   readonly config: FlowConfig;
   readonly names: Names;
   /** Whether new mirror topics skip the source's existing records. */
@@ -68,7 +68,7 @@ export function readFlows(
   const flows = aliases.flatMap((source) =>
     aliases
       .filter((target) =>
-        target !== source && wayOf(file, source, target).config.enabled
+        target !== source && rulesOf(file, source, target).config.enabled
       )
       .map((target) => flowOf(file, source, target))
   );
@@ -151,7 +151,11 @@ function under(file: Properties, prefixes: readonly string[]): Properties {
   return { texts, positions };
 }
 
-function wayOf(file: Properties, source: string, target: string): Flow["back"] {
+function rulesOf(
+  file: Properties,
+  source: string,
+  target: string,
+): Flow["back"] {
   const { texts, positions } = under(file, ["", `${source}->${target}.`]);
   const written =
     clientKeys(file, `${source}->${target}`, target, "target").texts;
@@ -203,7 +207,10 @@ function clientKeys(
   ]);
 }
 
-function siteOf(alias: string, { texts, positions }: Properties): Site {
+function clusterOf(
+  alias: string,
+  { texts, positions }: Properties,
+): ClusterConfig {
   if (!texts.has("bootstrap.servers")) {
     throw new ConfigError(
       `cluster ${alias} has no address: add ${alias}.bootstrap.servers = HOST:PORT`,
@@ -225,16 +232,16 @@ function flowOf(file: Properties, source: string, target: string): Flow {
   const reading = clientKeys(file, name, source, "source");
   return {
     name,
-    source: siteOf(source, reading),
-    target: siteOf(target, clientKeys(file, name, target, "target")),
-    ...wayOf(file, source, target),
+    source: clusterOf(source, reading),
+    target: clusterOf(target, clientKeys(file, name, target, "target")),
+    ...rulesOf(file, source, target),
     startsAtEnd: reading.texts.get("auto.offset.reset")?.trim() === "latest",
-    back: wayOf(file, target, source),
+    back: rulesOf(file, target, source),
   };
 }
 
 /** The flow that copies back records written to promoted mirror topics. */
-export function returnOf(flow: Flow): Flow {
+export function failbackFlowOf(flow: Flow): Flow {
   const config = { ...flow.config, "emit.offset-syncs.enabled": false };
   return {
     name: `${flow.target.alias}->${flow.source.alias}`,

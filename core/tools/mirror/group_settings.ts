@@ -16,10 +16,8 @@ import type { Direction } from "./direction.ts";
 import { canKeepOffsets } from "./sink/mirror_calls.ts";
 import type { Flow } from "./flows.ts";
 import { intervalMs } from "./flow_config.ts";
-import { mapAtOnce } from "./link.ts";
+import { tryAll } from "./clients.ts";
 import { changeSettings } from "./topic_settings.ts";
-import { asError } from "../../client/client_error.ts";
-import { throwFirst } from "../../client/results.ts";
 
 export interface GroupDifference {
   readonly key: string;
@@ -83,23 +81,14 @@ export function copiesGroupSettings({ config }: Flow): boolean {
 export async function copyGroupSettings(direction: Direction): Promise<void> {
   const { flow, to } = direction;
   if (!copiesGroupSettings(flow)) return;
-  const results = await mapAtOnce(
-    [...await groupDifferences(direction)],
-    async ([group, differences]) => {
-      const changes = differences
-        .filter(({ key, present }) =>
-          present !== undefined && flow.names.choosesSetting(key)
-        )
-        .map(({ key, value }) => [key, value] as const);
-      return {
-        error: await changeGroupSettings(to, group, changes).then(
-          () => null,
-          asError,
-        ),
-      };
-    },
-  );
-  throwFirst(results);
+  await tryAll([...await groupDifferences(direction)], ([group, own]) => {
+    const changes = own
+      .filter(({ key, present }) =>
+        present !== undefined && flow.names.choosesSetting(key)
+      )
+      .map(({ key, value }) => [key, value] as const);
+    return changeGroupSettings(to, group, changes);
+  });
 }
 
 /** If the cluster rejects a streams setting, copies the other settings before it throws. */

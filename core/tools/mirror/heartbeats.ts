@@ -1,7 +1,7 @@
 // MirrorMaker 2's heartbeats. An application may have a topic of the same name, so the
 // topic's records decide whose it is.
 
-import type { Link, Side } from "./link.ts";
+import type { FlowClients, Role } from "./clients.ts";
 import { knownNames, knownTopic, spansOf } from "../../client/topic_lookups.ts";
 import { HEARTBEATS } from "./names.ts";
 import {
@@ -10,23 +10,23 @@ import {
   writeRecords,
 } from "./sink/producing.ts";
 import { encodeHeartbeat, isHeartbeat } from "./offsets/mm2_records.ts";
-import { Outdated } from "./topic_errors.ts";
+import { StaleState } from "./topic_errors.ts";
 import { recordsFrom } from "../../client/batches/fetch_batches.ts";
 import { orThrow } from "../inventory/read_errors.ts";
 import { readSettings } from "../inventory/topics.ts";
 
 export class Heartbeats {
-  readonly #link: Link;
+  readonly #clients: FlowClients;
   /** Whether a topic holds heartbeats, by cluster, name and id. */
   readonly #known = new Map<string, boolean>();
 
-  constructor(link: Link) {
-    this.#link = link;
+  constructor(clients: FlowClients) {
+    this.#clients = clients;
   }
 
   /** Updates the flow's `heartbeatUses` from the cached metadata of both clusters. */
   async classify(): Promise<void> {
-    const { source, target, flow: { names } } = this.#link;
+    const { source, target, flow: { names } } = this.#clients;
     const prefixed = new Set(
       knownNames(target)
         .filter((name) =>
@@ -51,9 +51,9 @@ export class Heartbeats {
   }
 
   /** Writes one heartbeat. @returns False if an application's topic prevents that. */
-  async emit(side: Side): Promise<boolean> {
-    const { host, flow, [side]: admin } = this.#link;
-    const { config, names, given } = side === "target" ? flow : flow.back;
+  async emit(role: Role): Promise<boolean> {
+    const { host, flow, [role]: admin } = this.#clients;
+    const { config, names, given } = role === "target" ? flow : flow.back;
     // A migration leaves the name to applications, unless the user asks for heartbeats.
     const isWanted = !(flow.config["mirror.all"] && names.keepsNames) ||
       given.has("emit.heartbeats.enabled");
@@ -70,26 +70,26 @@ export class Heartbeats {
         replicas: config["heartbeats.topic.replication.factor"],
       });
       // The cluster may have rejected the settings by which an empty topic is recognized.
-      if (isCreated) this.#known.set(this.#keyOf(side, HEARTBEATS), true);
+      if (isCreated) this.#known.set(this.#keyOf(role, HEARTBEATS), true);
     }
-    if (!await this.#holdsHeartbeats(side, HEARTBEATS)) return !isWanted;
-    const from = side === "target" ? flow.source : flow.target;
+    if (!await this.#holdsHeartbeats(role, HEARTBEATS)) return !isWanted;
+    const from = role === "target" ? flow.source : flow.target;
     await writeRecords(admin.cluster, { topic: HEARTBEATS, partition: 0 }, [
-      encodeHeartbeat(from.alias, flow[side].alias, host.clock.wallMs()),
+      encodeHeartbeat(from.alias, flow[role].alias, host.clock.wallMs()),
     ]);
     return true;
   }
 
-  #keyOf(side: Side, name: string): string {
-    return `${side} ${name} ${knownTopic(this.#link[side], name)?.topicId}`;
+  #keyOf(role: Role, name: string): string {
+    return `${role} ${name} ${knownTopic(this.#clients[role], name)?.topicId}`;
   }
 
-  async #holdsHeartbeats(side: Side, name: string): Promise<boolean> {
-    const admin = this.#link[side], topic = knownTopic(admin, name);
-    const key = this.#keyOf(side, name);
+  async #holdsHeartbeats(role: Role, name: string): Promise<boolean> {
+    const admin = this.#clients[role], topic = knownTopic(admin, name);
+    const key = this.#keyOf(role, name);
     if (this.#known.has(key)) return this.#known.get(key)!;
     if (topic === null || topic.partitions.some(({ leader }) => leader < 0)) {
-      throw new Outdated(`${name} has no leader`);
+      throw new StaleState(`${name} has no leader`);
     }
     const spans = await spansOf(admin, topic.partitions, "read_committed");
     // Mirrors write to partition 0, so an application's records show first in the others.

@@ -1,14 +1,14 @@
 // The processes of a flow, which may select different topics and groups, as two teams do.
 //
-// The flow's group assigns each share to one process. For every other selection, one process
-// works on that share as a guest. If several selections have the same topic, the first to
-// claim it in the ledger mirrors it, for as long as that selection has a process.
+// The flow's group assigns each shard to one process. For every other selection, one process
+// works on that shard as a guest. If several selections have the same topic, the first to
+// claim it in the state store mirrors it, for as long as that selection has a process.
 
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { murmur2 } from "../../platform/base/murmur2.ts";
 import { hasName } from "../inventory/read_errors.ts";
 import type { Flow } from "./flows.ts";
-import type { Link } from "./link.ts";
+import type { FlowClients } from "./clients.ts";
 
 const SELECTION_SUFFIX = /-selection-([0-9a-f]+)$/;
 
@@ -17,7 +17,7 @@ export interface Member {
   /** `null` for releases up to 0.10.0, which are assumed to select everything. */
   readonly selection: string | null;
   /** Empty during a rebalance. */
-  readonly shares: readonly number[];
+  readonly shards: readonly number[];
 }
 
 /** A short id for the topics and groups that a flow selects. */
@@ -40,19 +40,19 @@ export function memberClientId(flow: Flow): string {
 
 /** The flow's processes; `null` if the target rejects the request. */
 export async function readMembers(
-  { target, flow }: Link,
+  { target, flow }: FlowClients,
 ): Promise<Member[] | null> {
   const [{ value, error }] = await target.describeGroups([flow.names.group]);
   if (hasName(error, "GROUP_ID_NOT_FOUND")) return [];
   return value?.members.map(({ memberId, clientId, partitions }) => ({
     id: memberId,
     selection: SELECTION_SUFFIX.exec(clientId)?.[1] ?? null,
-    shares: partitions.map(({ partition }) => partition),
+    shards: partitions.map(({ partition }) => partition),
   })) ?? null;
 }
 
-/** The shares on which a member works as a guest. */
-export function guestShares(
+/** The shards on which a member works as a guest. */
+export function guestShards(
   members: readonly Member[],
   memberId: string,
 ): number[] {
@@ -61,8 +61,8 @@ export function guestShares(
     { id },
   ) => id).sort();
   return members
-    .flatMap(({ selection, shares }) =>
-      selection === null || selection === own ? [] : shares
+    .flatMap(({ selection, shards }) =>
+      selection === null || selection === own ? [] : shards
     )
-    .filter((share) => peers[share % peers.length] === memberId);
+    .filter((shard) => peers[shard % peers.length] === memberId);
 }

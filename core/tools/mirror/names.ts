@@ -39,7 +39,7 @@ export class Names {
   readonly offsetSyncs: string;
   readonly mirrorMakerOffsets: string;
   readonly group: string;
-  readonly ledger: string;
+  readonly stateTopic: string;
   readonly choosesGroup: (group: string) => boolean;
   /** Groups that are requested by name, whether a cluster lists them or not. */
   readonly namedGroups: readonly string[];
@@ -72,7 +72,7 @@ export class Names {
     this.mirrorMakerOffsets = config["offset.storage.topic"] ??
       `mm2-offsets.${source}.internal`;
     this.group = OWN_PREFIX + source;
-    this.ledger = `${this.group}.internal`;
+    this.stateTopic = `${this.group}.internal`;
     const isTopic = filterOf(config, "topics");
     this.#mirrorsAll = config["mirror.all"];
     this.isWholeCluster = this.#mirrorsAll && this.keepsNames &&
@@ -104,12 +104,12 @@ export class Names {
 
   /** Whether a source topic is mirrored; never to a cluster that its name shows it came through. */
   choosesTopic(topic: string): boolean {
-    const way = topic.split(this.#separator).slice(0, -1);
+    const path = topic.split(this.#separator).slice(0, -1);
     if (this.#followsHeartbeatRules(topic)) {
-      return !way.includes(this.#target) && !way.includes(this.#source);
+      return !path.includes(this.#target) && !path.includes(this.#source);
     }
     return this.#isWanted(topic) &&
-      (this.keepsNames || !way.includes(this.#target));
+      (this.keepsNames || !path.includes(this.#target));
   }
 
   /** The pattern setting that leaves a topic or a group out, if any. */

@@ -7,7 +7,7 @@ import { RateLimit } from "./rate_limit.ts";
 
 const RATE_MIN = 1024;
 
-export function paceOf(
+export function rateLimitOf(
   { host }: CommandContext,
   text: string | undefined,
 ): RateLimit {

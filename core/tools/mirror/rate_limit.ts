@@ -14,7 +14,7 @@ export class RateLimit {
   }
 
   /** Waits until this many more bytes are within the limit. */
-  async pay(byteCount: number): Promise<void> {
+  async throttle(byteCount: number): Promise<void> {
     if (this.bytesPerSecond === Infinity || byteCount === 0) return;
     const nowMs = this.#clock.monotonicMs();
     this.#freeAtMs = Math.max(this.#freeAtMs, nowMs - CREDIT_MS) +

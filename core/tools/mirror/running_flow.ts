@@ -1,8 +1,12 @@
-// One flow in one process. The flow's processes form a group on the target that
-// distributes the ledger's partitions. Each mirrors the topics of its shares, with
-// their groups, settings and ACLs. The group only spreads the work: two processes that
-// both claim a share are fenced on the target, by the mirror's log end offset or by the
-// transactional id. `membership.ts` covers processes that select different topics.
+// One flow in one process, which `kq mirror start` runs. The records take this path:
+//
+//   RunningFlow ─► Shard ─► Copier: SourceReader ─► ExactSink or TranslatingSink
+//
+// The flow's processes form a group on the target, whose partitions are the shards. Each process
+// mirrors the topics of its shards, and periodic tasks copy their groups, settings and ACLs.
+// The group only spreads the work: two processes that both claim a shard are fenced on the
+// target, by the mirror topic's log end offset or by the transactional id. `membership.ts`
+// covers processes that select different topics, and `failover/promotion.ts` the failover.
 
 import type { Logger } from "../../platform/logging/logger.ts";
 import type { Admin } from "../../client/admin.ts";
@@ -12,18 +16,18 @@ import {
   type GroupConsumer,
 } from "../../client/group_consumer.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
-import { Alarm } from "./alarm.ts";
-import { copySettings } from "./described.ts";
+import { Sleeper } from "./sleeper.ts";
+import { copySettings } from "./topic_sync.ts";
 import { type FlowConfig, intervalMs } from "./flow_config.ts";
 import { GroupFollower, unlistedGroups } from "./offsets/groups.ts";
-import { ensureLedger, SHARE_COUNT, shareOf } from "./offsets/ledger.ts";
-import type { Link, Side } from "./link.ts";
+import { ensureStateTopic, SHARD_COUNT, shardOf } from "./state_store.ts";
+import type { FlowClients, Role } from "./clients.ts";
 import { HEARTBEATS } from "./names.ts";
 import { OffsetSyncs } from "./offsets/offset_syncs.ts";
 import type { RateLimit } from "./rate_limit.ts";
-import { Share } from "./share.ts";
-import type { Track } from "./source/track.ts";
-import { explained, isPassing } from "./topic_errors.ts";
+import { Shard } from "./shard.ts";
+import { keepsOffsets, type MirroredPartition } from "./partition.ts";
+import { explained, isRetriable } from "./topic_errors.ts";
 import { FlowLog } from "./flow_log.ts";
 import { knownNames, refresh } from "../../client/topic_lookups.ts";
 import { Heartbeats } from "./heartbeats.ts";
@@ -31,7 +35,7 @@ import { copyGroupSettings } from "./group_settings.ts";
 import { forwardOf } from "./direction.ts";
 import { copyAccess } from "./access.ts";
 import {
-  guestShares,
+  guestShards,
   type Member,
   memberClientId,
   readMembers,
@@ -41,7 +45,7 @@ import { checkMirroredSchemas } from "./schema_check.ts";
 import { notCheckedLine } from "../cli/check_result.ts";
 import { StartOffsetFollower } from "./start_offsets.ts";
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 const RETRY_MS = 500;
 const LEAVE_MS = 2000;
 const START_OFFSETS_MS = 10_000;
@@ -51,14 +55,14 @@ const SCHEMA_CHECK_MS = 600_000;
 const RECREATE_MS = 30_000;
 
 export class RunningFlow {
-  readonly #link: Link;
-  readonly #pace: RateLimit;
-  readonly #voice: FlowLog;
-  readonly #alarm: Alarm;
+  readonly #clients: FlowClients;
+  readonly #rateLimit: RateLimit;
+  readonly #log: FlowLog;
+  readonly #sleeper: Sleeper;
   readonly #syncs: OffsetSyncs;
   readonly #heartbeats: Heartbeats;
   readonly #member: GroupConsumer;
-  readonly #shares = new Map<number, Share>();
+  readonly #shards = new Map<number, Shard>();
   readonly #reached = new Set<Admin>();
   #wanted: Map<number, string[]> | null = null;
   /** When the target last had each topic, for `RECREATE_MS`. */
@@ -66,19 +70,19 @@ export class RunningFlow {
   /** When the schemas of each topic were compared, for `SCHEMA_CHECK_MS`. */
   readonly #schemaChecksMs = new Map<string, number>();
   #members: readonly Member[] = [];
-  #heardMs = 0;
+  #lastSeenMs = 0;
   #isStopped = false;
 
-  constructor(link: Link, pace: RateLimit, say: Logger) {
-    const { host, flow } = this.#link = link;
-    this.#pace = pace;
-    this.#syncs = new OffsetSyncs(link);
-    this.#heartbeats = new Heartbeats(link);
-    this.#voice = new FlowLog(
+  constructor(clients: FlowClients, rateLimit: RateLimit, note: Logger) {
+    const { host, flow } = this.#clients = clients;
+    this.#rateLimit = rateLimit;
+    this.#syncs = new OffsetSyncs(clients);
+    this.#heartbeats = new Heartbeats(clients);
+    this.#log = new FlowLog(
       host.clock,
-      (line, facts) => say(`${flow.name}: ${line}`, facts),
+      (line, facts) => note(`${flow.name}: ${line}`, facts),
     );
-    this.#alarm = new Alarm(host.clock);
+    this.#sleeper = new Sleeper(host.clock);
     const takeoverMs = flow.config["takeover.ms"];
     this.#member = createGroupConsumer(host, {
       ...Object.fromEntries(flow.target.client),
@@ -102,12 +106,12 @@ export class RunningFlow {
   async run(): Promise<void> {
     try {
       await this.#prepare();
-      this.#beginDuties();
-      await this.#takePart();
+      this.#startTasks();
+      await this.#runGroupMember();
     } finally {
       this.stop();
-      await this.#giveUp([...this.#shares.keys()]);
-      const cancel = this.#link.host.clock.after(
+      await this.#release([...this.#shards.keys()]);
+      const cancel = this.#clients.host.clock.after(
         LEAVE_MS,
         () => this.#disconnect(),
       );
@@ -119,108 +123,109 @@ export class RunningFlow {
 
   stop(): void {
     this.#isStopped = true;
-    this.#alarm.ring();
+    this.#sleeper.wakeUp();
     this.#member.wakeup();
-    if (this.#shares.size === 0) this.#link.close();
+    if (this.#shards.size === 0) this.#clients.close();
   }
 
   #disconnect(): void {
-    this.#link.close();
+    this.#clients.close();
     this.#member.cluster.close();
   }
 
   async #prepare(): Promise<void> {
-    const { source, flow } = this.#link;
+    const { source, flow } = this.#clients;
     while (!this.#isStopped) {
       let subject = `cluster ${flow.source.alias}`;
       try {
         await refresh(source, []);
-        const limit = await unlistedGroups(this.#link);
-        if (limit !== null) this.#voice.sayOnce(limit);
+        const limit = await unlistedGroups(this.#clients);
+        if (limit !== null) this.#log.noteOnce(limit);
         subject = `cluster ${flow.target.alias}`;
         // The names of existing mirror topics are needed before any is created.
-        await refresh(this.#link.target, null);
-        this.#members = await readMembers(this.#link).catch(() => null) ?? [];
-        return await ensureLedger(this.#link);
+        await refresh(this.#clients.target, null);
+        this.#members = await readMembers(this.#clients).catch(() => null) ??
+          [];
+        return await ensureStateTopic(this.#clients);
       } catch (error) {
         if (this.#isStopped) return;
-        if (!isPassing(error as Error)) {
+        if (!isRetriable(error as Error)) {
           throw explained(error as Error, subject);
         }
-        this.#voice.failed(subject, error, true);
-        await this.#alarm.sleep(RETRY_MS);
+        this.#log.failed(subject, error, true);
+        await this.#sleeper.sleep(RETRY_MS);
       }
     }
   }
 
-  async #takePart(): Promise<void> {
-    const { names } = this.#link.flow;
-    this.#member.subscribe([names.ledger], {
-      onAssigned: (partitions) => this.#take(partitions),
+  async #runGroupMember(): Promise<void> {
+    const { names } = this.#clients.flow;
+    this.#member.subscribe([names.stateTopic], {
+      onAssigned: (partitions) => this.#onAssigned(partitions),
       onRevoked: (partitions) =>
-        this.#giveUp(partitions.map(({ partition }) => partition)),
+        this.#release(partitions.map(({ partition }) => partition)),
     });
     void this.#repeat(
       `members of ${names.group}`,
-      LOOK_MS,
+      POLL_MS,
       () => this.#updateGuests(),
     );
-    let saidCount = 0;
+    let loggedCount = 0;
     await this.#repeat(`group ${names.group}`, 0, async () => {
       await this.#member.poll(RETRY_MS);
-      if (this.#shares.size === saidCount) return;
-      saidCount = this.#shares.size;
-      this.#voice.say(
-        `this process has ${saidCount} of ${SHARE_COUNT} shares of the topics`,
+      if (this.#shards.size === loggedCount) return;
+      loggedCount = this.#shards.size;
+      this.#log.note(
+        `this process has ${loggedCount} of ${SHARD_COUNT} shares of the topics`,
       );
     });
   }
 
-  async #take(partitions: readonly TopicPartition[]): Promise<void> {
+  async #onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
     this.#member.pause(partitions);
     const indexes = partitions.map(({ partition }) => partition);
-    const closing = this.#giveUp(
-      indexes.filter((index) => this.#shares.get(index)?.isGuest),
+    const closing = this.#release(
+      indexes.filter((index) => this.#shards.get(index)?.isGuest),
     );
     for (const index of indexes) this.#open(index, false);
     await closing;
   }
 
   async #updateGuests(): Promise<void> {
-    this.#members = await readMembers(this.#link) ?? this.#members;
+    this.#members = await readMembers(this.#clients) ?? this.#members;
     const isRebalancing =
-      this.#members.flatMap(({ shares }) => shares).length < SHARE_COUNT;
+      this.#members.flatMap(({ shards }) => shards).length < SHARD_COUNT;
     if (isRebalancing) return;
-    const indexes = guestShares(this.#members, this.#member.memberId);
+    const indexes = guestShards(this.#members, this.#member.memberId);
     for (const index of indexes) this.#open(index, true);
-    await this.#giveUp(
-      [...this.#shares].flatMap(([index, { isGuest }]) =>
+    await this.#release(
+      [...this.#shards].flatMap(([index, { isGuest }]) =>
         isGuest && !indexes.includes(index) ? index : []
       ),
     );
   }
 
   #open(index: number, isGuest: boolean): void {
-    if (this.#shares.has(index) || this.#isStopped) return;
-    this.#shares.set(
+    if (this.#shards.has(index) || this.#isStopped) return;
+    this.#shards.set(
       index,
-      new Share(index, isGuest, {
-        link: this.#link,
-        pace: this.#pace,
-        voice: this.#voice,
-        wanted: (share) =>
-          this.#reached.size < 2 ? null : this.#wanted?.get(share) ?? [],
+      new Shard(index, isGuest, {
+        clients: this.#clients,
+        rateLimit: this.#rateLimit,
+        log: this.#log,
+        wanted: (shard) =>
+          this.#reached.size < 2 ? null : this.#wanted?.get(shard) ?? [],
         members: () => this.#members,
         existedRecently: (name) => this.#targetTopicsMs.has(name),
-        heardMs: () => this.#heardMs,
+        lastSeenMs: () => this.#lastSeenMs,
         onSync: (sync) => this.#syncs.add(sync),
       }),
     );
   }
 
   #noteTargetTopics(): void {
-    const nowMs = this.#link.host.clock.monotonicMs();
-    for (const name of knownNames(this.#link.target)) {
+    const nowMs = this.#clients.host.clock.monotonicMs();
+    for (const name of knownNames(this.#clients.target)) {
       this.#targetTopicsMs.set(name, nowMs);
     }
     for (const [name, seenMs] of this.#targetTopicsMs) {
@@ -228,79 +233,79 @@ export class RunningFlow {
     }
   }
 
-  async #giveUp(indexes: readonly number[]): Promise<void> {
-    const shares = indexes.map((index) => this.#shares.get(index));
-    for (const index of indexes) this.#shares.delete(index);
-    await Promise.all(shares.map((share) => share?.close()));
+  async #release(indexes: readonly number[]): Promise<void> {
+    const shards = indexes.map((index) => this.#shards.get(index));
+    for (const index of indexes) this.#shards.delete(index);
+    await Promise.all(shards.map((shard) => shard?.close()));
   }
 
-  get #topics(): Map<string, readonly Track[]> {
+  get #topics(): Map<string, readonly MirroredPartition[]> {
     return new Map(
-      [...this.#shares.values()].flatMap(({ topics }) => [...topics]),
+      [...this.#shards.values()].flatMap(({ topics }) => [...topics]),
     );
   }
 
-  #beginDuties(): void {
-    const link = this.#link;
+  #startTasks(): void {
+    const clients = this.#clients;
     const { source, target, flow: { config, back, source: from, target: to } } =
-      link;
+      clients;
     this.#watch(source, from.alias, () => this.#choose());
     this.#watch(target, to.alias, () => {
       this.#noteTargetTopics();
-      return ensureLedger(link);
+      return ensureStateTopic(clients);
     });
-    const offsets = new GroupFollower(link),
-      checkpoints = new GroupFollower(link);
-    this.#duty(
+    const offsets = new GroupFollower(clients),
+      checkpoints = new GroupFollower(clients);
+    this.#task(
       "offsets of groups",
       intervalMs(config, "sync.group.offsets"),
       () =>
         offsets.commit(
           this.#topics,
-          (topic) => this.#shares.get(shareOf(topic))?.ledger,
+          (topic) => this.#shards.get(shardOf(topic))?.store,
         ),
     );
-    this.#duty(
+    this.#task(
       "checkpoints",
       intervalMs(config, "emit.checkpoints"),
       () => checkpoints.emitCheckpoints(this.#topics),
     );
-    this.#duty(
+    this.#task(
       "settings",
       intervalMs(config, "sync.topic.configs"),
-      () => copySettings(link, [...this.#topics.keys()]),
+      () => copySettings(clients, [...this.#topics.keys()]),
     );
-    this.#duty(
+    this.#task(
       "group settings",
       intervalMs(config, "sync.topic.configs"),
-      () => this.#whileFollowing(() => copyGroupSettings(forwardOf(link))),
+      () => this.#whileFollowing(() => copyGroupSettings(forwardOf(clients))),
     );
-    this.#duty(
+    this.#task(
       "ACLs, users and quotas",
       intervalMs(config, "sync.topic.acls"),
       () => this.#whileFollowing(() => this.#copyAccess()),
     );
-    const { names } = link.flow;
+    const { names } = clients.flow;
     if (!names.keepsNames || !names.choosesTopic(SCHEMAS_TOPIC)) {
-      this.#duty("comparison of schemas", LOOK_MS, () => this.#checkSchemas());
+      this.#task("comparison of schemas", POLL_MS, () => this.#checkSchemas());
     }
-    const starts = new StartOffsetFollower(link);
-    this.#duty(
+    const starts = new StartOffsetFollower(clients);
+    this.#task(
       "start offsets",
       START_OFFSETS_MS,
       () => starts.follow([...this.#topics.values()].flat()),
     );
-    this.#duty("offset syncs", RETRY_MS, () => this.#syncs.emit());
-    this.#beat("target", config);
+    this.#task("offset syncs", RETRY_MS, () => this.#syncs.emit());
+    this.#emitHeartbeats("target", config);
     // Mirrored as `SOURCE.heartbeats`, these let clients on the target discover the
     // source.
     if (!back.config.enabled) {
-      this.#beat("source", back.config);
+      this.#emitHeartbeats("source", back.config);
     }
   }
 
   async #checkSchemas(): Promise<void> {
-    const { host, flow: { names } } = this.#link;
+    const { host, flow: { names } } = this.#clients;
     const nowMs = host.clock.monotonicMs(), checks = this.#schemaChecksMs;
     for (const [topic, checkedMs] of checks) {
       if (nowMs - checkedMs > SCHEMA_CHECK_MS) checks.delete(topic);
@@ -310,21 +315,21 @@ export class RunningFlow {
     );
     if (due.length === 0) return;
     for (const topic of due) checks.set(topic, nowMs);
-    const results = await checkMirroredSchemas(forwardOf(this.#link), due, {
+    const results = await checkMirroredSchemas(forwardOf(this.#clients), due, {
       looksForUnknownIds: false,
     });
     for (const [topic, result] of this.#isStopped ? [] : results) {
       if (result.status === "failed") {
-        this.#voice.sayOnce(`${topic}: ${result.problems.join("; ")}`);
+        this.#log.noteOnce(`${topic}: ${result.problems.join("; ")}`);
       } else if (result.status === "not-checked") {
-        this.#voice.sayOnce(notCheckedLine(result));
+        this.#log.noteOnce(notCheckedLine(result));
       }
     }
   }
 
   /** Once its topics are promoted, the target's state is its own. */
   async #whileFollowing(work: () => Promise<void>): Promise<void> {
-    const { names } = this.#link.flow;
+    const { names } = this.#clients.flow;
     if (this.#topics.keys().some((topic) => !names.isOwnTopic(topic))) {
       await work();
     }
@@ -332,20 +337,17 @@ export class RunningFlow {
 
   #copyAccess(): Promise<void> {
     const topics = this.#topics;
-    const rejectsWrites = topics.values().every(([{ pair }]) =>
-      pair.mark !== null
+    const isExact = topics.values().every(([{ mapping }]) =>
+      keepsOffsets(mapping)
     );
-    return copyAccess(
-      forwardOf(this.#link),
-      topics,
-      rejectsWrites ? "exact" : "translated",
-    );
+    const stage = isExact ? "exact" : "translated";
+    return copyAccess(forwardOf(this.#clients), topics, stage);
   }
 
   #watch(admin: Admin, alias: string, then: () => void | Promise<void>): void {
     const everyMs = Math.min(
-      intervalMs(this.#link.flow.config, "refresh.topics") ?? LOOK_MS,
-      LOOK_MS,
+      intervalMs(this.#clients.flow.config, "refresh.topics") ?? POLL_MS,
+      POLL_MS,
     );
     void this.#repeat(`cluster ${alias}`, everyMs, async () => {
       try {
@@ -356,13 +358,13 @@ export class RunningFlow {
         throw error;
       }
       this.#reached.add(admin);
-      for (const share of this.#shares.values()) share.wake();
+      for (const shard of this.#shards.values()) shard.wakeUp();
     }, true);
   }
 
   async #choose(): Promise<void> {
-    const { source, host, flow: { names, config } } = this.#link;
-    this.#heardMs = host.clock.wallMs();
+    const { source, host, flow: { names, config } } = this.#clients;
+    this.#lastSeenMs = host.clock.wallMs();
     if (
       this.#wanted !== null && intervalMs(config, "refresh.topics") === null
     ) return;
@@ -374,29 +376,29 @@ export class RunningFlow {
       this.#wanted === null &&
       chosen.every((topic) => names.isOwnTopic(topic))
     ) {
-      this.#voice.say(`no topic matches ${config.topics.join(", ")} yet`);
+      this.#log.note(`no topic matches ${config.topics.join(", ")} yet`);
     }
     if (this.#wanted === null && !config["mirror.all"]) {
-      this.#voice.say(
+      this.#log.note(
         "MirrorMaker 2's defaults apply, which leave out internal topics, Connect's groups and " +
           "inherited settings; kq mirror check lists them, and mirror.all=true includes them",
       );
     }
-    this.#wanted = Map.groupBy(chosen, shareOf);
+    this.#wanted = Map.groupBy(chosen, shardOf);
   }
 
-  #beat(side: Side, config: FlowConfig): void {
-    const admin = this.#link[side], to = this.#link.flow[side].alias;
+  #emitHeartbeats(role: Role, config: FlowConfig): void {
+    const admin = this.#clients[role], to = this.#clients.flow[role].alias;
     void this.#repeat(
       `heartbeats at ${to}`,
       intervalMs(config, "emit.heartbeats"),
       async () => {
         if (
-          !this.#shares.has(shareOf(HEARTBEATS)) || !this.#reached.has(admin) ||
+          !this.#shards.has(shardOf(HEARTBEATS)) || !this.#reached.has(admin) ||
           this.#wanted === null
         ) return;
-        if (await this.#heartbeats.emit(side)) return;
-        this.#voice.sayOnce(
+        if (await this.#heartbeats.emit(role)) return;
+        this.#log.noteOnce(
           `no heartbeats are written to ${to}, because the topic ${HEARTBEATS} is an application's`,
         );
       },
@@ -404,7 +406,7 @@ export class RunningFlow {
   }
 
   /** A periodic task for the mirrored topics, which runs once there are some. */
-  #duty(
+  #task(
     subject: string,
     everyMs: number | null,
     work: () => Promise<void>,
@@ -412,7 +414,7 @@ export class RunningFlow {
     void this.#repeat(subject, everyMs, async () => {
       while (
         !this.#isStopped && (this.#reached.size < 2 || this.#topics.size === 0)
-      ) await this.#alarm.sleep(RETRY_MS);
+      ) await this.#sleeper.sleep(RETRY_MS);
       if (!this.#isStopped) await work();
     });
   }
@@ -424,17 +426,17 @@ export class RunningFlow {
     isCluster = false,
   ): Promise<void> {
     while (everyMs !== null && !this.#isStopped) {
-      let restMs = everyMs;
+      let delayMs = everyMs;
       try {
         await work();
-        if (!this.#isStopped) this.#voice.worked(subject);
+        if (!this.#isStopped) this.#log.worked(subject);
       } catch (error) {
-        if (!this.#isStopped) this.#voice.failed(subject, error, isCluster);
-        restMs = isUnsupported(error)
-          ? 30 * LOOK_MS
+        if (!this.#isStopped) this.#log.failed(subject, error, isCluster);
+        delayMs = isUnsupported(error)
+          ? 30 * POLL_MS
           : Math.max(everyMs, RETRY_MS);
       }
-      if (restMs > 0 && !this.#isStopped) await this.#alarm.sleep(restMs);
+      if (delayMs > 0 && !this.#isStopped) await this.#sleeper.sleep(delayMs);
     }
   }
 }

@@ -22,7 +22,7 @@ import {
   schemasInTopic,
 } from "./cluster_schemas.ts";
 import type { Direction } from "./direction.ts";
-import { mapAtOnce } from "./link.ts";
+import { mapAtOnce } from "./clients.ts";
 
 const SAMPLE_RECORDS = 1000;
 
@@ -142,8 +142,8 @@ async function compareRegistries(
   });
 }
 
-function noRegistry(side: "source" | "target"): string {
-  return `the ${side} has no topic ${SCHEMAS_TOPIC} that this user may describe; add schema.registry.url to its client settings`;
+function noRegistry(role: "source" | "target"): string {
+  return `the ${role} has no topic ${SCHEMAS_TOPIC} that this user may describe; add schema.registry.url to its client settings`;
 }
 
 async function isSchemasTopicEmpty(admin: Admin): Promise<boolean> {

@@ -5,8 +5,8 @@ import { isRepartitionTopic } from "../../platform/base/repartition_topics.ts";
 import { isDenied } from "../inventory/read_errors.ts";
 import type { Settings } from "../inventory/settings.ts";
 import type { Flow } from "./flows.ts";
-import type { Link } from "./link.ts";
-import type { Track } from "./source/track.ts";
+import type { FlowClients } from "./clients.ts";
+import type { MirroredPartition } from "./partition.ts";
 import { deleteRecords } from "../../client/admin/partitions.ts";
 
 export const START_OFFSETS_SETTING = "sync.start.offsets.topics";
@@ -36,34 +36,34 @@ export function followsStartOffset(
 }
 
 export class StartOffsetFollower {
-  readonly #link: Link;
+  readonly #clients: FlowClients;
   /** The log start offsets that the target has confirmed. */
-  readonly #starts = new WeakMap<Track, number>();
+  readonly #starts = new WeakMap<MirroredPartition, number>();
 
-  constructor(link: Link) {
-    this.#link = link;
+  constructor(clients: FlowClients) {
+    this.#clients = clients;
   }
 
   /** @throws The first error, after the other partitions are done. */
-  async follow(tracks: readonly Track[]): Promise<void> {
-    const due = tracks.flatMap((track) => {
-      const { pair, partition, sourceStart = -1 } = track;
-      const beforeOffset =
-        pair.followsStart && sourceStart > 0 && !track.stopped
-          ? track.translate(sourceStart) ?? 0
-          : 0;
-      return beforeOffset > (this.#starts.get(track) ?? 0)
-        ? [{ track, topic: pair.copy, partition, beforeOffset }]
+  async follow(partitions: readonly MirroredPartition[]): Promise<void> {
+    const due = partitions.flatMap((mirrored) => {
+      const { mapping, partition, sourceStart = -1, stopped } = mirrored;
+      if (!mapping.followsStart || sourceStart <= 0 || stopped) return [];
+      const beforeOffset = mirrored.translate(sourceStart) ?? 0;
+      return beforeOffset > (this.#starts.get(mirrored) ?? 0)
+        ? [{ mirrored, topic: mapping.copy, partition, beforeOffset }]
         : [];
     });
     if (due.length === 0) return;
-    const { cluster } = this.#link.target;
+    const { cluster } = this.#clients.target;
     const results = await deleteRecords(cluster, due, {
       deadlineMs: cluster.deadline(),
       isRoutine: true,
     });
-    for (const [index, { track, beforeOffset }] of due.entries()) {
-      if (results[index].error === null) this.#starts.set(track, beforeOffset);
+    for (const [index, { mirrored, beforeOffset }] of due.entries()) {
+      if (results[index].error === null) {
+        this.#starts.set(mirrored, beforeOffset);
+      }
     }
     const failed = results.find(({ error }) => error !== null);
     if (failed === undefined) return;

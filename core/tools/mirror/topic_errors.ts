@@ -1,6 +1,6 @@
 // The errors that currently stop a topic or a partition from being mirrored. Each is retried.
 
-import { isRetriable } from "../../client/client_error.ts";
+import { isRetriable as isRetriableByClient } from "../../client/client_error.ts";
 import { NO_TOPIC_ID } from "../../client/metadata.ts";
 import { hasName } from "../inventory/read_errors.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -31,11 +31,11 @@ export class Promoted extends Error {
 }
 
 /** The known state of the mirror topic is stale, and must be read again to continue. */
-export class Outdated extends Error {}
+export class StaleState extends Error {}
 
 /** Whether the error may go away without intervention. */
-export function isPassing(error: Error): boolean {
-  return error instanceof Outdated || isRetriable(error);
+export function isRetriable(error: Error): boolean {
+  return error instanceof StaleState || isRetriableByClient(error);
 }
 
 /**
@@ -46,12 +46,12 @@ export function isPassing(error: Error): boolean {
 export function stopsOnlyPartition(error: Error, sourceId: string): boolean {
   if (error instanceof DivergedError) return sourceId !== NO_TOPIC_ID;
   return hasName(error, "NOT_ENOUGH_REPLICAS") ||
-    !(isPassing(error) || error instanceof Promoted);
+    !(isRetriable(error) || error instanceof Promoted);
 }
 
 /** Adds the attempted operation and its location to a broker's error. */
 export function explained(error: Error, what: string): Error {
-  const isBare = error instanceof KafkaError && !isPassing(error);
+  const isBare = error instanceof KafkaError && !isRetriable(error);
   return isBare
     ? new KafkaError(error.errorName, `${what}: ${error.message}`)
     : error;

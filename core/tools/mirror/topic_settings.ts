@@ -123,7 +123,7 @@ export function retentionWarning(
 }
 
 /** The topic that receives settings. */
-export interface Recipient {
+export interface TargetTopic {
   readonly settings: Settings;
   readonly replicationFactor: number;
   readonly stage: Stage;
@@ -133,15 +133,15 @@ export interface Recipient {
   readonly isEmpty?: boolean;
 }
 
-export function recipientOf(
+export function targetTopicOf(
   { settings, partitions }: Described,
   stage: Stage,
-): Recipient {
+): TargetTopic {
   return { settings, stage, replicationFactor: partitions[0].replicas.length };
 }
 
 /** Why a mirror topic does not get the source's value of a setting. */
-export type Obstacle =
+export type SkipReason =
   | "excluded"
   | "unknown"
   | "tiered"
@@ -151,12 +151,12 @@ export type Obstacle =
   | "replicas"
   | "deferred";
 
-export function obstacleOf(
+export function skipReasonOf(
   flow: Flow,
   key: string,
   original: Settings,
-  { settings: copy, replicationFactor, stage, isNew, isEmpty }: Recipient,
-): Obstacle | null {
+  { settings: copy, replicationFactor, stage, isNew, isEmpty }: TargetTopic,
+): SkipReason | null {
   const value = original.all.get(key)!;
   const isKnown = copy.all.size === 0
     ? key === "cleanup.policy" || key.startsWith("retention.")
@@ -202,19 +202,17 @@ export function obstacleOf(
 export function settingChanges(
   flow: Flow,
   original: Settings,
-  recipient: Recipient,
+  target: TargetTopic,
 ): Map<string, string | null> {
   const changes = new Map<string, string | null>();
-  const { all, own } = recipient.settings;
+  const { all, own } = target.settings;
   for (const [key, text] of original.all) {
-    const obstacle = obstacleOf(flow, key, original, recipient);
-    if (obstacle === "inherited" && own.has(key) && key !== MAX_BYTES) {
+    const reason = skipReasonOf(flow, key, original, target);
+    if (reason === "inherited" && own.has(key) && key !== MAX_BYTES) {
       changes.set(key, null);
     }
-    if (obstacle !== null && obstacle !== "replicas") continue;
-    const value = obstacle === null
-      ? text
-      : String(recipient.replicationFactor);
+    if (reason !== null && reason !== "replicas") continue;
+    const value = reason === null ? text : String(target.replicationFactor);
     if (all.get(key) !== value || (original.own.has(key) && !own.has(key))) {
       changes.set(key, value);
     }

@@ -5,14 +5,14 @@
 //                     ▲                      │ users delete the topic on the target
 //                     └────── deleted ◄──────┴──────► recreated
 
-import type { Mark } from "./sink/mirror_calls.ts";
+import type { MirrorState } from "./sink/mirror_calls.ts";
 
 export type TopicState =
   /** The target has no mirror topic of this flow. */
   | "unmirrored"
   /** Only the mirror writes to the mirror topic. */
   | "mirroring"
-  /** A promotion is in progress, and nothing is written. */
+  /** A promotion is in progress, and the mirror does not write. If offsets are kept, the brokers reject all writes. */
   | "closed"
   /** Clients write to the topic on the target. */
   | "promoted"
@@ -70,28 +70,28 @@ export function nextState(
 /** What the clusters store about one topic. */
 export interface StoredState {
   readonly existsOnTarget: boolean;
-  /** `mirror.state`, or its equivalent in the ledger if offsets are translated. */
-  readonly mark: Mark["state"];
-  /** The ledger has a promotion, which outlives the topic. */
+  /** `mirror.state`, or its equivalent in the state store if offsets are translated. */
+  readonly mirrorState: MirrorState["state"];
+  /** The state store has a promotion, which outlives the topic. */
   readonly wasPromoted: boolean;
-  /** A failback by truncation has marked the source topic. */
-  readonly isSourceMarked: boolean;
-  /** The ledger has a failback by append. The entry is deleted last, so it may be stale. */
-  readonly hasReturnEntry: boolean;
+  /** A failback by truncation has made the source topic follow the target. */
+  readonly isReversed: boolean;
+  /** The state store has a failback by append. The entry is deleted last, so it may be stale. */
+  readonly hasFailbackEntry: boolean;
 }
 
 export function stateOf(stored: StoredState): TopicState {
-  const isReturning = stored.isSourceMarked || stored.hasReturnEntry;
-  switch (stored.mark) {
+  const isFailback = stored.isReversed || stored.hasFailbackEntry;
+  switch (stored.mirrorState) {
     case "none":
       if (!stored.wasPromoted) return "unmirrored";
       return stored.existsOnTarget ? "recreated" : "deleted";
     case "copy":
-      return stored.isSourceMarked ? "switching" : "mirroring";
+      return stored.isReversed ? "switching" : "mirroring";
     case "closed":
-      return isReturning ? "switching" : "closed";
+      return isFailback ? "switching" : "closed";
     case "promoted":
-      return isReturning ? "returning" : "promoted";
+      return isFailback ? "returning" : "promoted";
   }
 }
 

@@ -10,13 +10,13 @@ import {
 } from "../../platform/record/record_batch.ts";
 
 /** Identifies the last copied batch, so that it can be recognized at the source. */
-export interface Seam {
+export interface BatchChecksum {
   readonly lastOffset: number;
   /** The checksum of its records and their timestamp; `null` if compaction has rewritten it. */
   readonly checksum: number | null;
 }
 
-export function seamOf(batch: Uint8Array): Seam {
+export function checksumOf(batch: Uint8Array): BatchChecksum {
   const header = readBatchHeader(batch);
   const isWhole = header.recordCount === header.lastOffsetDelta + 1 &&
     header.deleteHorizonMs === null;
@@ -28,21 +28,21 @@ export function seamOf(batch: Uint8Array): Seam {
 }
 
 /** Whether two batches that share an offset are the same, apart from compaction. */
-export function isSameSeam(one: Seam, other: Seam): boolean {
+export function isSameBatch(one: BatchChecksum, other: BatchChecksum): boolean {
   return one.lastOffset === other.lastOffset &&
     (one.checksum === other.checksum || one.checksum === null ||
       other.checksum === null);
 }
 
-/** @param batch The source's first batch that ends at or after the seam. */
+/** @param batch The source's first batch that ends at or after the last copied offset. */
 export function compareLastBatch(
-  seam: Seam,
+  lastBatch: BatchChecksum,
   batch: Uint8Array,
 ): "same" | "differs" | "compacted" {
-  if (batchBaseOffset(batch) > seam.lastOffset) return "compacted";
-  const found = seamOf(batch);
-  if (!isSameSeam(found, seam)) return "differs";
-  return found.checksum === null || seam.checksum === null
+  if (batchBaseOffset(batch) > lastBatch.lastOffset) return "compacted";
+  const found = checksumOf(batch);
+  if (!isSameBatch(found, lastBatch)) return "differs";
+  return found.checksum === null || lastBatch.checksum === null
     ? "compacted"
     : "same";
 }

@@ -1,4 +1,4 @@
-// Sixteen producers that each wait for one record's response before sending the next, to
+// Producers that each wait for one record's response before sending the next, to
 // measure a broker that must fsync before it responds. Requests are encoded once, so that
 // the load generator leaves the CPU to the broker.
 

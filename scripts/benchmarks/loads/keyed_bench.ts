@@ -8,11 +8,13 @@ import {
   startKqNodes,
   untilQuiet,
 } from "./servers.ts";
+import { timed } from "../../harness/probe.ts";
 import { warmUp } from "./warm_up.ts";
 import { type Contender, KeyedTable } from "../report/keyed_table.ts";
 import { ROUNDS } from "../report/table.ts";
 
-const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
+export const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
+export const HAS_KAFKA = Deno.env.get("KQ_BENCH_KAFKA") !== "off";
 const EXTRA_ROUNDS = Number(Deno.env.get("KQ_BENCH_EXTRA_ROUNDS") ?? 1);
 const HAS_VARIANTS = Deno.env.get("KQ_BENCH_VARIANTS") !== "off";
 /** A low rate takes other code paths than saturation. */
@@ -20,6 +22,30 @@ const WARM_RATES = [2000, 10_000];
 const WARM_RATE_SECONDS = 2 * TURN_SECONDS;
 /** Both runtimes warm up slowly: after 25 s, V8's compiler still takes a tenth of the brokers' CPU time. */
 const WARM_WINDOW_SECONDS = 8;
+
+/** Whether `KQ_BENCH_ROWS` selects a load. */
+export function isSelected({ title }: { readonly title: string }): boolean {
+  return new RegExp(Deno.env.get("KQ_BENCH_ROWS") ?? "").test(title);
+}
+
+/** Creates a temporary folder in `KQ_BENCH_FOLDER`, and prints its file system. */
+export async function createLogFolder(
+  stack: AsyncDisposableStack,
+): Promise<string> {
+  const dir = Deno.env.get("KQ_BENCH_FOLDER");
+  const folder = await Deno.realPath(
+    await Deno.makeTempDir({ dir, prefix: "kq-bench-" }),
+  );
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const { stdout } = await timed("findmnt", [
+    "-no",
+    "FSTYPE,SOURCE",
+    "-T",
+    folder,
+  ]);
+  console.log(`The logs are on ${stdout.trim().replace(/ +/, ", ")}.`);
+  return folder;
+}
 
 export class KeyedBench {
   readonly #variantBuild: string;
@@ -32,8 +58,7 @@ export class KeyedBench {
   /** @param variantBuild The executable that runs the loads' variants. */
   static async open(variantBuild: string): Promise<KeyedBench> {
     await using stack = new AsyncDisposableStack();
-    const directory = await Deno.makeTempDir({ prefix: "kq-bench-" });
-    stack.defer(() => Deno.remove(directory, { recursive: true }));
+    const directory = await createLogFolder(stack);
     const driver = await KeyedDriver.build(directory);
     return new KeyedBench(variantBuild, directory, driver, stack.move());
   }
@@ -61,7 +86,7 @@ export class KeyedBench {
     label: string,
     setup?: Pick<NodeSetup, "isSecured">,
   ): Promise<void> {
-    if (Deno.env.get("KQ_BENCH_KAFKA") === "off") return;
+    if (!HAS_KAFKA) return;
     const options = { directory: this.#directory, stack: this.#stack };
     this.#clusters.push(
       ...await this.#warm(label, () => startKafkaNodes(options, setup)),
@@ -70,10 +95,7 @@ export class KeyedBench {
 
   /** Prints the selected loads' rows, and sets the exit code. */
   async run(loads: readonly KeyedLoad[]): Promise<void> {
-    const selection = new RegExp(Deno.env.get("KQ_BENCH_ROWS") ?? "");
-    for (const load of loads) {
-      if (selection.test(load.title)) await this.#runLoad(load);
-    }
+    for (const load of loads.filter(isSelected)) await this.#runLoad(load);
     Deno.exitCode = this.#table.failureCount > 0 ? 1 : 0;
   }
 
@@ -103,12 +125,15 @@ export class KeyedBench {
   }
 
   async #runLoad(
-    { title, options, isExtra, variants = [] }: KeyedLoad,
+    { title, options, isExtra, comparedConfig, variants = [] }: KeyedLoad,
   ): Promise<void> {
     await using stack = new AsyncDisposableStack();
-    let contenders = this.#clusters.map((target): Contender => (
-      { target, rates: options.rates, turns: [] }
-    ));
+    let contenders = this.#clusters.flatMap((target): Contender[] => {
+      const base: Contender = { target, rates: options.rates, turns: [] };
+      return comparedConfig === undefined
+        ? [base]
+        : [base, { ...base, turns: [], config: comparedConfig, base }];
+    });
     for (const variant of HAS_VARIANTS ? variants : []) {
       const build = this.#variantBuild, directory = this.#directory;
       const targets = await this.#warm(
@@ -119,17 +144,25 @@ export class KeyedBench {
         contenders.push({ target, rates: variant.rates, turns: [] });
       }
     }
-    for (let round = 0; round < (isExtra ? EXTRA_ROUNDS : ROUNDS); round++) {
+    // Round -1 warms up the code that only the compared config runs.
+    for (let round = -1; round < (isExtra ? EXTRA_ROUNDS : ROUNDS); round++) {
       for (const contender of contenders) {
-        const { target, rates, turns } = contender;
+        const { target, rates, turns, base, config = options.config ?? "" } =
+          contender;
+        if (round < 0 && base === undefined) continue;
         try {
-          turns.push(
-            await this.#driver.run(target, { ...options, rates }, TURN_SECONDS),
-          );
+          const turn = await this.#driver.run(target, {
+            ...options,
+            rates,
+            config,
+          }, TURN_SECONDS);
+          if (round >= 0) turns.push(turn);
           await untilQuiet(target);
         } catch (error) {
           this.#table.printFailure(title, target.label, error);
-          contenders = contenders.filter((each) => each !== contender);
+          contenders = contenders.filter((each) =>
+            each !== contender && each.base !== contender
+          );
         }
       }
     }

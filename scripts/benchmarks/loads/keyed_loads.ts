@@ -18,6 +18,7 @@ interface DriverOptions {
   readonly config?: string;
   readonly backlog?: number;
   readonly syscalls?: boolean;
+  readonly syncs?: boolean;
 }
 
 export interface KeyedLoad {
@@ -25,6 +26,8 @@ export interface KeyedLoad {
   readonly options: DriverOptions;
   /** Has a single turn unless `KQ_BENCH_EXTRA_ROUNDS` is set. */
   readonly isExtra?: boolean;
+  /** Each cluster also takes turns with this topic config, and is compared with itself. */
+  readonly comparedConfig?: string;
   /** Clusters that take turns with the ordinary ones, and run only for this load. */
   readonly variants?: readonly Variant[];
 }
@@ -48,6 +51,13 @@ const NO_RESULT = {
   /** Of all brokers, per record. */
   syscalls: NaN,
   backlogRate: NaN,
+  /** Of all brokers, per produce request: fsync, fdatasync, msync and io_submit. */
+  syncCalls: NaN,
+  /** Of the brokers' threads, per produce request. */
+  wakeUps: NaN,
+  /** Of the whole machine, with the kernel's workers and the clients, per produce request. */
+  switches: NaN,
+  recordsPerRequest: NaN,
 };
 export type KeyedResult = typeof NO_RESULT;
 
@@ -121,6 +131,19 @@ export const securedLoads: readonly KeyedLoad[] = [
   {
     title: `no keys, 12 partitions, ${FLUSHED}`,
     options: { ...NO_KEYS, config: FLUSHED },
+  },
+];
+
+export const fsyncLoads: readonly KeyedLoad[] = [
+  {
+    title: "three nodes",
+    options: { rates: TWO_RATES },
+    comparedConfig: FLUSHED,
+  },
+  {
+    title: "sync calls",
+    isExtra: true,
+    options: { rates: TWO_RATES, config: FLUSHED, syncs: true },
   },
 ];
 

@@ -10,6 +10,9 @@ export interface Contender {
   readonly rates: readonly number[];
   /** Each turn has a result for each of `rates`. */
   readonly turns: KeyedResult[][];
+  /** A topic config, and the same cluster without it. */
+  readonly config?: string;
+  readonly base?: Contender;
 }
 
 const COLUMNS: Record<keyof KeyedResult, string> = {
@@ -20,6 +23,10 @@ const COLUMNS: Record<keyof KeyedResult, string> = {
   threadUs: "busiest thread, µs per batch",
   syscalls: "system calls per record",
   backlogRate: "backlog records/s",
+  syncCalls: "sync calls per request",
+  wakeUps: "wake-ups per request",
+  switches: "machine's context switches per request",
+  recordsPerRequest: "records per request",
 };
 
 export class KeyedTable {
@@ -40,17 +47,29 @@ export class KeyedTable {
     for (const rate of rates) {
       const offered = rate === SATURATED ? "saturated" : `${format(rate)}/s`;
       let first: KeyedResult | undefined;
-      for (const { target, rates, turns } of contenders) {
-        const index = rates.indexOf(rate);
-        if (index < 0) continue;
-        const result = mediansOf(turns.map((turn) => turn[index]));
+      const resultOf = ({ rates, turns }: Contender): KeyedResult =>
+        mediansOf(turns.map((turn) => turn[rates.indexOf(rate)]));
+      for (const contender of contenders) {
+        const { target, rates, config, base } = contender;
+        if (!rates.includes(rate)) continue;
+        const result = resultOf(contender);
         const cells = keys.map((key) => {
           const compared = ratio(first?.[key] ?? NaN, result[key]);
           return format(result[key]) + (compared && ` (${compared})`);
         });
         first ??= result;
         const memory = format(peakMb(target));
-        printRow(`${title}, ${offered}`, target.label, ...cells, memory);
+        const label = base ? `${target.label}, ${config}` : target.label;
+        printRow(`${title}, ${offered}`, label, ...cells, memory);
+        if (base === undefined) continue;
+        const without = resultOf(base);
+        const costs = keys.map((key) => ratio(result[key], without[key]));
+        printRow(
+          `${title}, ${offered}`,
+          `${target.label}, **with / without**`,
+          ...costs,
+          "",
+        );
       }
     }
   }

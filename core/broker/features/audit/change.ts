@@ -1,6 +1,7 @@
 // How an API's changes are declared for the audit log.
 
 import type { ChangeOutcome } from "../../../platform/base/change_outcome.ts";
+import type { ApiOfKind } from "../../../platform/wire/kafka/api_keys.ts";
 import type {
   Infer,
   InferInput,
@@ -24,9 +25,16 @@ export type ChangesOf<Response> = (
   response: Response,
 ) => Iterable<Change> | Promise<Iterable<Change>>;
 
+/** The broker that forwards a request to the controller audits it under its own API. */
+type AuditedApi = Exclude<ApiOfKind<"change">, "ForwardToController">;
+
+/** The name of a request that needs an audit row. */
+export type AuditedRequest = `${AuditedApi}Request`;
+
 export interface AuditRow {
   readonly key: number;
   readonly action: string;
+  attempted(request: unknown): readonly Change[];
   applies(request: unknown, context: RequestContext): boolean;
   observe(
     request: unknown,
@@ -40,24 +48,29 @@ export interface AuditRow {
 }
 
 /**
+ * The result's type keeps the request's name, so that the compiler finds an API without a row.
+ *
+ * @param attempted Lists the resources of a request that fails as a whole.
  * @param observe Runs before the handler, to note the old values. It must not throw. The
  *   function that it returns lists the changes once the response is known.
  * @param applies Whether a request can change anything; by default, unless it only validates.
  */
 export function auditRow<
-  Q extends MessageSchema & { key: number },
+  Q extends MessageSchema & { key: number; name: AuditedRequest },
   R extends MessageSchema,
 >(
   action: string,
-  [request]: readonly [Q, R],
+  [{ key, name }]: readonly [Q, R],
+  attempted: (request: Infer<Q>) => readonly Change[],
   observe: (
     request: Infer<Q>,
     context: RequestContext,
   ) => ChangesOf<InferInput<R>> | Promise<ChangesOf<InferInput<R>>>,
   applies: (request: Infer<Q>, context: RequestContext) => boolean = (body) =>
     !(body as { validateOnly?: boolean }).validateOnly,
-): AuditRow {
-  return { key: request.key, action, applies, observe } as AuditRow;
+): AuditRow & { readonly requestName: Q["name"] } {
+  const row = { key, action, attempted, applies, observe } as AuditRow;
+  return { ...row, requestName: name };
 }
 
 /** Audit values from pairs; `undefined` and `null` are "not set". */

@@ -54,8 +54,8 @@ import {
 } from "../../../replication/metadata/cluster_image.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import type { RequestContext } from "../../api/context.ts";
+import { named, ofTopics, resources, unnamed } from "./attempted_changes.ts";
 import {
-  type AuditRow,
   auditRow,
   byResult,
   type Change,
@@ -105,6 +105,10 @@ function leaderOf(image: ClusterImage, topic: string) {
     partitionOf(image, topic, partitionIndex)?.leader;
 }
 
+function electionAction(electionType: number): string {
+  return electionType === 0 ? "leaders.elect" : "leaders.unclean";
+}
+
 /** For a request that changes one thing. */
 function single(resource: string | number, after?: Change["after"]) {
   return (
@@ -113,10 +117,11 @@ function single(resource: string | number, after?: Change["after"]) {
 }
 
 /** Controller listeners serve these too, so they must not use the context. */
-export const QUORUM_ROWS: readonly AuditRow[] = [
+export const QUORUM_ROWS = [
   auditRow(
     "voter.add",
     [addRaftVoterRequest, addRaftVoterResponse],
+    ({ voterId }) => resources([voterId]),
     ({ voterId, listeners }) =>
       single(
         voterId,
@@ -128,19 +133,25 @@ export const QUORUM_ROWS: readonly AuditRow[] = [
   auditRow(
     "voter.remove",
     [removeRaftVoterRequest, removeRaftVoterResponse],
+    ({ voterId }) => resources([voterId]),
     ({ voterId }) => single(voterId),
   ),
-  auditRow("broker.unregister", [
-    unregisterBrokerRequest,
-    unregisterBrokerResponse,
-  ], ({ brokerId }) => single(brokerId)),
-  auditRow("controller.unregister", [
-    unregisterControllerRequest,
-    unregisterControllerResponse,
-  ], ({ controllerId }) => single(controllerId)),
+  auditRow(
+    "broker.unregister",
+    [unregisterBrokerRequest, unregisterBrokerResponse],
+    ({ brokerId }) => resources([brokerId]),
+    ({ brokerId }) => single(brokerId),
+  ),
+  auditRow(
+    "controller.unregister",
+    [unregisterControllerRequest, unregisterControllerResponse],
+    ({ controllerId }) => resources([controllerId]),
+    ({ controllerId }) => single(controllerId),
+  ),
   auditRow(
     "features.update",
     [updateFeaturesRequest, updateFeaturesResponse],
+    unnamed,
     ({ featureUpdates }) =>
       single(
         "",
@@ -153,19 +164,23 @@ export const QUORUM_ROWS: readonly AuditRow[] = [
   ),
 ];
 
-export const CLUSTER_ROWS: readonly AuditRow[] = [
-  auditRow("replicas.reassign", [
-    alterPartitionReassignmentsRequest,
-    alterPartitionReassignmentsResponse,
-  ], observeReassignment),
+export const CLUSTER_ROWS = [
+  auditRow(
+    "replicas.reassign",
+    [alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse],
+    ofTopics,
+    observeReassignment,
+  ),
   auditRow(
     "replicas.reassign",
     [movePartitionsRequest, movePartitionsResponse],
+    ofTopics,
     observeReassignment,
   ),
   auditRow(
     "replicas.rebuild",
     [reportBadReplicaRequest, reportBadReplicaResponse],
+    ({ topic }) => resources([topic]),
     ({ topic, partitionIndex, kind, offset }) =>
       single(
         topic,
@@ -176,6 +191,7 @@ export const CLUSTER_ROWS: readonly AuditRow[] = [
   auditRow(
     "losses.acknowledge",
     [acknowledgeDataLossesRequest, acknowledgeDataLossesResponse],
+    () => resources(["cluster"]),
     () => ({ errorCode, losses = [] }) =>
       losses.length === 0
         ? [{ resource: "cluster", errorCode }]
@@ -185,33 +201,40 @@ export const CLUSTER_ROWS: readonly AuditRow[] = [
           errorCode,
         })),
   ),
-  auditRow("replicas.logdir", [
-    alterReplicaLogDirsRequest,
-    alterReplicaLogDirsResponse,
-  ], ({ dirs }) =>
-    function* ({ results }) {
-      const wanted = requested(dirs.flatMap(({ path, topics }) =>
-        topics.map(({ name, partitions }) => ({
-          name,
-          partitions: partitions.map((partitionIndex) => ({
-            partitionIndex,
-            path,
-          })),
-        }))
-      ));
-      for (const { topicName, partitions } of results) {
-        yield* byResult(topicName, partitions, {
-          after: (each) =>
-            wanted(topicName, each)?.path,
-        });
-      }
-    }),
+  auditRow(
+    "replicas.logdir",
+    [alterReplicaLogDirsRequest, alterReplicaLogDirsResponse],
+    ({ dirs }) => named(dirs.flatMap(({ topics }) => topics)),
+    ({ dirs }) =>
+      function* ({ results }) {
+        const wanted = requested(dirs.flatMap(({ path, topics }) =>
+          topics.map(({ name, partitions }) => ({
+            name,
+            partitions: partitions.map((partitionIndex) => ({
+              partitionIndex,
+              path,
+            })),
+          }))
+        ));
+        for (const { topicName, partitions } of results) {
+          yield* byResult(topicName, partitions, {
+            after: (each) =>
+              wanted(topicName, each)?.path,
+          });
+        }
+      },
+  ),
   auditRow(
     "leaders.elect",
     [electLeadersRequest, electLeadersResponse],
+    ({ electionType, topicPartitions }) =>
+      (topicPartitions ?? [{ topic: "" }]).map(({ topic }) => ({
+        action: electionAction(electionType),
+        resource: topic,
+      })),
     ({ electionType }, { broker: { cluster } }) => {
       const before = cluster.image;
-      const action = electionType === 0 ? "leaders.elect" : "leaders.unclean";
+      const action = electionAction(electionType);
       return function* ({ replicaElectionResults }) {
         for (const { topic, partitionResult } of replicaElectionResults) {
           const partitions = partitionResult.filter(({ errorCode }) =>
@@ -239,11 +262,13 @@ export const CLUSTER_ROWS: readonly AuditRow[] = [
   auditRow(
     "store.claim",
     [claimTieredStoreRequest, claimTieredStoreResponse],
+    unnamed,
     () => ({ url = "", errorCode }) => [{ resource: url, errorCode }],
   ),
   auditRow(
     "fault.inject",
     [injectFaultRequest, injectFaultResponse],
+    unnamed,
     ({ operation }) => single("", { operation }),
     ({ operation }) => operation !== '{"kind":"list"}',
   ),

@@ -25,7 +25,8 @@ import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Broker } from "../../api/broker.ts";
 import type { RequestContext } from "../../api/context.ts";
 import { GroupProgress } from "../../progress/group_progress.ts";
-import { type AuditRow, auditRow, type Change, valuesOf } from "./change.ts";
+import { ofGroup, resources } from "./attempted_changes.ts";
+import { auditRow, type Change, valuesOf } from "./change.ts";
 import { movesBack, type Offsets, OutsideCommits } from "./outside_commits.ts";
 
 interface Topic<P> {
@@ -150,10 +151,11 @@ function mayHaveTakenEffect(
     own.has(resource) && AFTER_APPEND.includes(errorCode);
 }
 
-const ROWS: readonly AuditRow[] = [
+const ROWS = [
   auditRow(
     "offsets.reset",
     [offsetCommitRequest, offsetCommitResponse],
+    ofGroup,
     ({ groupId, topics, isRoutine }, context) => {
       const before = committedOffsets(context.broker, groupId, topics);
       const after = byPartition(
@@ -197,6 +199,7 @@ const ROWS: readonly AuditRow[] = [
   auditRow(
     "offsets.delete",
     [offsetDeleteRequest, offsetDeleteResponse],
+    ofGroup,
     ({ groupId, topics }, { broker }) => {
       const before = committedOffsets(broker, groupId, topics);
       return ({ errorCode, topics }) =>
@@ -208,6 +211,7 @@ const ROWS: readonly AuditRow[] = [
   auditRow(
     "group.delete",
     [deleteGroupsRequest, deleteGroupsResponse],
+    ({ groupsNames }) => resources(groupsNames),
     ({ groupsNames }, { broker, authorizer }) => {
       const before = new Map(
         [...new Set(groupsNames)].filter((id) =>
@@ -224,10 +228,8 @@ const ROWS: readonly AuditRow[] = [
   ),
   auditRow(
     "offsets.reset",
-    [
-      alterShareGroupOffsetsRequest,
-      alterShareGroupOffsetsResponse,
-    ],
+    [alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse],
+    ofGroup,
     ({ groupId, topics, isRoutine }, context) => ({ errorCode, responses }) => {
       if (errorCode) return [{ resource: groupId, errorCode }];
       const named = <T extends { topicName: string }>(topic: T) => ({
@@ -249,6 +251,7 @@ const ROWS: readonly AuditRow[] = [
   auditRow(
     "offsets.delete",
     [deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse],
+    ofGroup,
     ({ groupId }) => ({ errorCode, responses }) =>
       errorCode
         ? [{ resource: groupId, errorCode }]
@@ -260,7 +263,4 @@ const ROWS: readonly AuditRow[] = [
   ),
 ];
 
-export const OFFSET_ROWS: readonly AuditRow[] = ROWS.map((row) => ({
-  ...row,
-  mayHaveTakenEffect,
-}));
+export const OFFSET_ROWS = ROWS.map((row) => ({ ...row, mayHaveTakenEffect }));

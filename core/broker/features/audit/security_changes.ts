@@ -47,7 +47,8 @@ import type { ConfigOverrides } from "../../../replication/metadata/cluster_imag
 import type { ClientEntity } from "../../../replication/metadata/entity_admin.ts";
 import type { Broker } from "../../api/broker.ts";
 import { clientEntityOf, isQuotaKey } from "../../quotas/client_quotas.ts";
-import { type AuditRow, auditRow, type Change, valuesOf } from "./change.ts";
+import { named, resources, unnamed } from "./attempted_changes.ts";
+import { auditRow, type Change, valuesOf } from "./change.ts";
 import type { AuditValues } from "../../../platform/logging/audit_event.ts";
 import { encodeHex, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { hash } from "../../../platform/base/hash.ts";
@@ -120,7 +121,7 @@ async function observeUsers(
   };
 }
 
-export function quotaResource(
+function quotaResource(
   entity: readonly { entityType: string; entityName: string | null }[],
 ): string {
   return entity.map(({ entityType, entityName }) =>
@@ -148,10 +149,11 @@ function tokenExpiry(
  */
 const lastExports = new WeakMap<object, string>();
 
-export const SECURITY_ROWS: readonly AuditRow[] = [
+export const SECURITY_ROWS = [
   auditRow(
     "acl.create",
     [createAclsRequest, createAclsResponse],
+    ({ creations }) => resources(creations.map((acl) => acl.resourceName)),
     ({ creations }) =>
       function* ({ results }) {
         for (const [index, acl] of creations.entries()) {
@@ -166,6 +168,8 @@ export const SECURITY_ROWS: readonly AuditRow[] = [
   auditRow(
     "acl.delete",
     [deleteAclsRequest, deleteAclsResponse],
+    ({ filters }) =>
+      resources(filters.map((filter) => filter.resourceNameFilter ?? "")),
     ({ filters }) =>
       function* ({ filterResults }) {
         for (
@@ -187,79 +191,93 @@ export const SECURITY_ROWS: readonly AuditRow[] = [
         }
       },
   ),
-  auditRow("user.alter", [
-    alterUserScramCredentialsRequest,
-    alterUserScramCredentialsResponse,
-  ], async ({ deletions, upsertions }, { broker }) => {
-    const changeOf = await observeUsers(
-      broker,
-      [...deletions, ...upsertions].map((each, index) => ({
-        name: each.name,
-        mechanism: SCRAM_MECHANISMS.find(({ type }) =>
-          type === each.mechanism
-        )?.name ?? "unknown",
-        isSet: index >= deletions.length,
-      })),
-    );
-    return ({ results }) =>
-      results.map(({ user, errorCode }) => changeOf(user, errorCode));
-  }),
-  auditRow("user.import", [
-    importScramCredentialsRequest,
-    importScramCredentialsResponse,
-  ], async ({ credentials }, { broker }) => {
-    const changeOf = await observeUsers(
-      broker,
-      credentials.map(({ name, mechanism }) => ({
-        name,
-        mechanism,
-        isSet: true,
-      })),
-    );
-    return ({ errorCode }) =>
-      Array.from(
-        new Set(credentials.map(({ name }) => name)),
-        (user) => changeOf(user, errorCode),
+  auditRow(
+    "user.alter",
+    [alterUserScramCredentialsRequest, alterUserScramCredentialsResponse],
+    ({ deletions, upsertions }) => named([...deletions, ...upsertions]),
+    async ({ deletions, upsertions }, { broker }) => {
+      const changeOf = await observeUsers(
+        broker,
+        [...deletions, ...upsertions].map((each, index) => ({
+          name: each.name,
+          mechanism:
+            SCRAM_MECHANISMS.find(({ type }) => type === each.mechanism)
+              ?.name ?? "unknown",
+          isSet: index >= deletions.length,
+        })),
       );
-  }),
-  auditRow("user.export", [
-    exportScramCredentialsRequest,
-    exportScramCredentialsResponse,
-  ], (_, { connection }) => ({ errorCode, credentials }) => {
-    const digest = encodeHex(
-      hash("SHA-256", encodeUtf8(JSON.stringify(credentials ?? []))),
-    );
-    if (!errorCode) {
-      if (lastExports.get(connection) === digest) return [];
-      lastExports.set(connection, digest);
-    }
-    const after = valuesOf([["credentials", credentials?.length]]);
-    return [{ resource: "", after, errorCode }];
-  }),
-  auditRow("token.create", [
-    createDelegationTokenRequest,
-    createDelegationTokenResponse,
-  ], () => ({ errorCode, tokenId, principalName, expiryTimestampMs }) => [
-    {
-      resource: tokenId,
-      after: valuesOf([["owner", principalName], [
-        "expiresMs",
-        expiryTimestampMs,
-      ]]),
-      errorCode,
+      return ({ results }) =>
+        results.map(({ user, errorCode }) => changeOf(user, errorCode));
     },
-  ]),
-  auditRow("token.renew", [
-    renewDelegationTokenRequest,
-    renewDelegationTokenResponse,
-  ], () => tokenExpiry),
-  auditRow("token.expire", [
-    expireDelegationTokenRequest,
-    expireDelegationTokenResponse,
-  ], () => tokenExpiry),
+  ),
+  auditRow(
+    "user.import",
+    [importScramCredentialsRequest, importScramCredentialsResponse],
+    ({ credentials }) => named(credentials),
+    async ({ credentials }, { broker }) => {
+      const changeOf = await observeUsers(
+        broker,
+        credentials.map(({ name, mechanism }) => ({
+          name,
+          mechanism,
+          isSet: true,
+        })),
+      );
+      return ({ errorCode }) =>
+        Array.from(
+          new Set(credentials.map(({ name }) => name)),
+          (user) => changeOf(user, errorCode),
+        );
+    },
+  ),
+  auditRow(
+    "user.export",
+    [exportScramCredentialsRequest, exportScramCredentialsResponse],
+    unnamed,
+    (_, { connection }) => ({ errorCode, credentials }) => {
+      const digest = encodeHex(
+        hash("SHA-256", encodeUtf8(JSON.stringify(credentials ?? []))),
+      );
+      if (!errorCode) {
+        if (lastExports.get(connection) === digest) return [];
+        lastExports.set(connection, digest);
+      }
+      const after = valuesOf([["credentials", credentials?.length]]);
+      return [{ resource: "", after, errorCode }];
+    },
+  ),
+  auditRow(
+    "token.create",
+    [createDelegationTokenRequest, createDelegationTokenResponse],
+    unnamed,
+    () => ({ errorCode, tokenId, principalName, expiryTimestampMs }) => [
+      {
+        resource: tokenId,
+        after: valuesOf([["owner", principalName], [
+          "expiresMs",
+          expiryTimestampMs,
+        ]]),
+        errorCode,
+      },
+    ],
+  ),
+  auditRow(
+    "token.renew",
+    [renewDelegationTokenRequest, renewDelegationTokenResponse],
+    unnamed,
+    () => tokenExpiry,
+  ),
+  auditRow(
+    "token.expire",
+    [expireDelegationTokenRequest, expireDelegationTokenResponse],
+    unnamed,
+    () => tokenExpiry,
+  ),
   auditRow(
     "quota.alter",
     [alterClientQuotasRequest, alterClientQuotasResponse],
+    ({ entries }) =>
+      resources(entries.map(({ entity }) => quotaResource(entity))),
     async ({ entries }, { broker }) => {
       const stored = await readEntities(
         broker,

@@ -42,7 +42,7 @@ type Uses = "admission" | "metrics" | "partitions" | "purgatory";
 type AskedTopic = MirrorPartitionsRequest["topics"][number];
 type Asked = AskedTopic["partitions"][number];
 
-/** Producers of other clusters have ids from here on. */
+/** Producers of other clusters have ids from here on, so that a local producer's first batch is not mistaken for a duplicate. */
 const FOREIGN_ID_MIN = 2 ** 52;
 /** The maximum offset span of one segment. */
 const SEGMENT_SPAN_MAX = 2 ** 31 - 1;

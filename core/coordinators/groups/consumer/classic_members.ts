@@ -28,7 +28,11 @@ import {
 } from "./decide_classic_member.ts";
 import { formatAssignment } from "./embedded_protocol.ts";
 import { randomMemberId } from "./random_member_id.ts";
-import { removal, removed, shouldDowngrade } from "./remove_members.ts";
+import {
+  rebalanceIfDowngraded,
+  removalRecords,
+  shouldDowngrade,
+} from "./remove_members.ts";
 import type { SessionWatch } from "../reconciliation/session_watch.ts";
 import { downgradeRecords } from "./migrate.ts";
 import { assert } from "../../../platform/base/assert.ts";
@@ -251,9 +255,11 @@ export class ClassicMembers {
             ? leaveCause(reasons.get(memberId))
             : REMOVED_BY_ADMIN,
       );
-      shard.append(removal(this.#settings, group, memberIds, shard.now()));
+      shard.append(
+        removalRecords(this.#settings, group, memberIds, shard.now()),
+      );
       logEvents(this.#settings.logger, events);
-      removed(this.#settings, shard, group.groupId);
+      rebalanceIfDowngraded(this.#settings, shard, group.groupId);
     }
     return errorCodes;
   }

@@ -25,7 +25,7 @@ import { type DescribedGroup, describeGroup } from "./describe_group.ts";
 import { checkHeartbeat } from "./heartbeat_checks.ts";
 import { upgrade } from "./migrate.ts";
 import { randomMemberId } from "./random_member_id.ts";
-import { removal, removed } from "./remove_members.ts";
+import { rebalanceIfDowngraded, removalRecords } from "./remove_members.ts";
 import { SessionWatch } from "../reconciliation/session_watch.ts";
 import { expireCheckedTopics, notePatternAccess } from "./pattern_access.ts";
 import { groupMetadataRecord, targetEpochRecord } from "./consumer_records.ts";
@@ -54,8 +54,8 @@ export class ConsumerGroups {
         classic?.sessionTimeoutMs ??
           settings.groupConfig(groupId)["consumer.session.timeout.ms"],
       remove: (shard, group, memberIds) => {
-        shard.append(removal(settings, group, memberIds, shard.now()));
-        removed(settings, shard, group.groupId);
+        shard.append(removalRecords(settings, group, memberIds, shard.now()));
+        rebalanceIfDowngraded(settings, shard, group.groupId);
       },
       logger: settings.logger,
     });
@@ -150,9 +150,12 @@ export class ConsumerGroups {
         events = removalEvents(group, [memberId], () => leaveCause());
       }
       return {
-        records: leaving.kind === "away"
-          ? leaving.records
-          : removal(this.#settings, group, new Set([leaving.memberId]), now),
+        records: leaving.kind === "away" ? leaving.records : removalRecords(
+          this.#settings,
+          group,
+          new Set([leaving.memberId]),
+          now,
+        ),
         response: {
           throttleTimeMs: 0,
           errorCode: 0,
@@ -174,7 +177,7 @@ export class ConsumerGroups {
       this.#watch.noteActivity(shard, group as ConsumerGroup, member, activity);
     }
     logEvents(this.#settings.logger, events);
-    removed(this.#settings, shard, groupId);
+    rebalanceIfDowngraded(this.#settings, shard, groupId);
     return response;
   }
 

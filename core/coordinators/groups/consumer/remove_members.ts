@@ -1,5 +1,7 @@
-// Removes members. If only classic protocol members remain, the group is downgraded to
-// a classic group.
+// Removes members from a KIP-848 consumer group. If only classic protocol members remain, the
+// group is downgraded to a classic group.
+//
+// The caller appends `removalRecords` to the shard, and then calls `rebalanceIfDowngraded`.
 
 import { ClassicGroup } from "../classic/classic_group.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
@@ -10,31 +12,32 @@ import { type ConsumerSettings, mayMigrate } from "./consumer_settings.ts";
 import { decideRemoval } from "./decide_removal.ts";
 import { canDowngrade, downgradeRecords } from "./migrate.ts";
 
-/** The records that remove members, and the consequences for the group. */
-export function removal(
+/** The records that remove members, and either downgrade the group or advance its epoch. */
+export function removalRecords(
   settings: ConsumerSettings,
   group: ConsumerGroup,
-  memberIds: ReadonlySet<string>,
+  leavingIds: ReadonlySet<string>,
   { wallMs }: Now,
 ): CoordinatorRecord[] {
   const view = settings.view();
-  return shouldDowngrade(settings, group, memberIds)
-    ? downgradeRecords(group, memberIds, { view, wallMs })
-    : decideRemoval(group, memberIds, view);
+  return shouldDowngrade(settings, group, leavingIds)
+    ? downgradeRecords(group, leavingIds, { view, wallMs })
+    : decideRemoval(group, leavingIds, view);
 }
 
 /** Whether the group becomes a classic one once these members have left. */
 export function shouldDowngrade(
   settings: ConsumerSettings,
   group: ConsumerGroup,
-  leaving: ReadonlySet<string>,
+  leavingIds: ReadonlySet<string>,
 ): boolean {
-  return mayMigrate(settings, "downgrade") && canDowngrade(group, leaving) &&
-    group.members.size - leaving.size <= settings.config()["group.max.size"];
+  const remainingCount = group.members.size - leavingIds.size;
+  return mayMigrate(settings, "downgrade") && canDowngrade(group, leavingIds) &&
+    remainingCount <= settings.config()["group.max.size"];
 }
 
-/** To be called once the records are applied. */
-export function removed(
+/** If the removal has made the group a classic one, starts its sessions and a rebalance. */
+export function rebalanceIfDowngraded(
   settings: ConsumerSettings,
   shard: GroupShard,
   groupId: string,

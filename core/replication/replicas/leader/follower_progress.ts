@@ -5,29 +5,43 @@
 //
 // Source: Kafka documentation, "Replication"; KIP-16, KIP-903.
 
-/** The follower has not fetched in this leader epoch, or its progress was discarded. */
-export const UNKNOWN_END = -1;
+/** Below every real offset, so a follower that has reported none holds the watermarks back. */
+export const UNKNOWN_OFFSET = -1;
+
+/** Every fetch leads to `fetching`. Only the functions of this file change the state. */
+export type ProgressState =
+  /** It started as an ISR member, and has the full lag time for its first fetch. */
+  | "awaited"
+  /** It started outside the ISR, or its progress was discarded. It is not caught up. */
+  | "unknown"
+  /** It has reported its offsets. */
+  | "fetching"
+  /** The controller did not add it to the ISR. It may be about to stop, so no write waits for it. */
+  | "rejected"
+  /** It was removed from the ISR. No write waits for it until it has caught up again. */
+  | "removed";
 
 /** One follower. */
 export interface Progress {
   readonly brokerId: number;
-  /** The broker epoch of its last fetch; -1 if it sent none. */
+  state: ProgressState;
+  /** The broker epoch of the fetch that reported the offsets; -1, as in a request, for none. */
   brokerEpoch: number;
-  /** Its log end offset; `UNKNOWN_END` before its first fetch. */
+  /**
+   * Its log end offset. It never falls: a lower one discards the progress first.
+   * Both offsets are `UNKNOWN_OFFSET` if it is `awaited` or `unknown`, or was `removed` while `awaited`.
+   */
   endOffset: number;
-  /** Its log start offset; -1 if unknown. */
+  /** Its log start offset. */
   startOffset: number;
-  /** When it was last caught up. */
+  /** When it was last caught up. It only rises, except that it restarts at `-Infinity` after a discard or a removal. */
   caughtUpMs: number;
-  /** When it last fetched, and the leader's log end offset at that time. */
+  /** When it last fetched. If its next fetch reaches `leaderEndAtFetch`, it was caught up at this time. */
   fetchedMs: number;
-  leaderEndThen: number;
-  /** The controller rejected it as an ISR member, and it has not fetched since. */
-  isRejected: boolean;
-  /** When the controller first and last rejected it since it was in the ISR; `null` for never. */
+  /** The leader's log end offset at `fetchedMs`. */
+  leaderEndAtFetch: number;
+  /** The first and the last rejection since it left the ISR or was discarded. Unlike `rejected`, this outlasts a fetch. */
   rejections: { readonly firstMs: number; readonly lastMs: number } | null;
-  /** It was removed from the ISR, and has not fetched since. */
-  hasLeftIsr?: boolean;
 }
 
 /** What a fetch reports about the follower that sends it. */
@@ -45,17 +59,19 @@ export function newProgress(
 ): Progress {
   return {
     brokerId,
+    state: isInSync ? "awaited" : "unknown",
     brokerEpoch: -1,
-    endOffset: UNKNOWN_END,
-    startOffset: -1,
-    // An ISR member gets the full lag time for its first fetch.
+    endOffset: UNKNOWN_OFFSET,
+    startOffset: UNKNOWN_OFFSET,
     caughtUpMs: isInSync ? nowMs : -Infinity,
     fetchedMs: -Infinity,
-    leaderEndThen: 0,
-    isRejected: false,
+    leaderEndAtFetch: 0,
     rejections: null,
-    hasLeftIsr: false,
   };
+}
+
+export function hasReportedOffsets({ endOffset }: Progress): boolean {
+  return endOffset !== UNKNOWN_OFFSET;
 }
 
 /** Whether a fetch shows that the follower may no longer have the records that it reported. */
@@ -70,19 +86,39 @@ export function noteFetch(
   fetch: FollowerFetch,
   { leaderEnd, nowMs }: { readonly leaderEnd: number; readonly nowMs: number },
 ): void {
-  // A follower that has left the ISR must catch up again before any write waits for it.
-  if (progress.hasLeftIsr) progress.caughtUpMs = progress.fetchedMs = -Infinity;
+  if (progress.state === "removed") {
+    progress.caughtUpMs = progress.fetchedMs = -Infinity;
+  }
   if (fetch.endOffset >= leaderEnd) {
     progress.caughtUpMs = Math.max(progress.caughtUpMs, nowMs);
-  } else if (fetch.endOffset >= progress.leaderEndThen) {
+  } else if (fetch.endOffset >= progress.leaderEndAtFetch) {
     progress.caughtUpMs = Math.max(progress.caughtUpMs, progress.fetchedMs);
   }
   progress.brokerEpoch = fetch.brokerEpoch;
   progress.endOffset = fetch.endOffset;
   progress.startOffset = fetch.startOffset;
   progress.fetchedMs = nowMs;
-  progress.leaderEndThen = leaderEnd;
-  progress.isRejected = progress.hasLeftIsr = false;
+  progress.leaderEndAtFetch = leaderEnd;
+  progress.state = "fetching";
+}
+
+/** Records that the controller has rejected a proposal to add the follower to the ISR. */
+export function noteRejection(progress: Progress, nowMs: number): void {
+  if (progress.state === "fetching") progress.state = "rejected";
+  const firstMs = progress.rejections?.firstMs ?? nowMs;
+  progress.rejections = { firstMs, lastMs: nowMs };
+}
+
+/** Records that the controller has removed the follower from the ISR. */
+export function noteRemoval(progress: Progress): void {
+  if (progress.state !== "unknown") progress.state = "removed";
+  progress.rejections = null;
+}
+
+/** Makes the follower `unknown`. */
+export function resetProgress(progress: Progress): void {
+  const unknown = newProgress(progress.brokerId, { isInSync: false, nowMs: 0 });
+  Object.assign(progress, unknown);
 }
 
 /** Whether a follower is caught up, or was within the allowed lag time. */

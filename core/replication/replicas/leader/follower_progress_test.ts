@@ -3,7 +3,7 @@ import {
   isCaughtUp,
   newProgress,
   noteFetch,
-  UNKNOWN_END,
+  UNKNOWN_OFFSET,
 } from "./follower_progress.ts";
 
 const fetchAt = (endOffset: number) => ({
@@ -16,7 +16,7 @@ const fetchAt = (endOffset: number) => ({
 Deno.test("an in-sync follower gets the full lag time for its first fetch", () => {
   const at = { leaderEnd: 5, lagMaxMs: 100 };
   const inSync = newProgress(2, { isInSync: true, nowMs: 1000 });
-  strictEqual(inSync.endOffset, UNKNOWN_END);
+  strictEqual(inSync.endOffset, UNKNOWN_OFFSET);
   strictEqual(isCaughtUp(inSync, { ...at, nowMs: 1100 }), true);
   strictEqual(isCaughtUp(inSync, { ...at, nowMs: 1101 }), false);
   const other = newProgress(2, { isInSync: false, nowMs: 1000 });

@@ -22,10 +22,13 @@ import type {
 import {
   contradicts,
   type FollowerFetch,
+  hasReportedOffsets,
   newProgress,
   noteFetch,
+  noteRejection,
+  noteRemoval,
   type Progress,
-  UNKNOWN_END,
+  resetProgress,
 } from "./follower_progress.ts";
 import { type IsrFacts, type LeaderFacts, standingOf } from "./standing.ts";
 
@@ -133,9 +136,7 @@ export class LeaderState implements IsrFacts {
     }
     for (const id of this.#state.isr) {
       const follower = this.#followers.get(id);
-      if (follower === undefined || state.isr.includes(id)) continue;
-      follower.hasLeftIsr = true;
-      follower.rejections = null;
+      if (follower && !state.isr.includes(id)) noteRemoval(follower);
     }
     this.#state = state;
     this.#follow(nowMs);
@@ -166,11 +167,8 @@ export class LeaderState implements IsrFacts {
   /** Forgets what a follower has reported, because it has restarted or its log has shrunk. */
   discardProgress(brokerId: number): void {
     const follower = this.#followers.get(brokerId);
-    if (follower === undefined || follower.endOffset === UNKNOWN_END) return;
-    Object.assign(
-      follower,
-      newProgress(brokerId, { isInSync: false, nowMs: 0 }),
-    );
+    if (follower === undefined || !hasReportedOffsets(follower)) return;
+    resetProgress(follower);
     if (this.#state.isr.includes(brokerId)) return;
     this.#proposedMembers = this.#proposedMembers.filter((member) =>
       member.brokerId !== brokerId
@@ -246,13 +244,8 @@ export class LeaderState implements IsrFacts {
   rejected(nowMs: number): void {
     for (const brokerId of this.#proposed ?? []) {
       const follower = this.#followers.get(brokerId);
-      // It may be about to stop: nothing waits for it until it fetches again.
       if (follower !== undefined && !this.#state.isr.includes(brokerId)) {
-        follower.isRejected = true;
-        follower.rejections = {
-          firstMs: follower.rejections?.firstMs ?? nowMs,
-          lastMs: nowMs,
-        };
+        noteRejection(follower, nowMs);
       }
     }
     this.#proposed = null;

@@ -176,7 +176,7 @@ Deno.test("nothing waits for a rejected follower until it fetches again", () => 
   leaderState.rejected(0);
   strictEqual(leaderState.highWatermark(facts({ leaderEnd: 20 })), 9);
   deepStrictEqual(
-    [...leaderState.followers.values()].map(({ isRejected }) => isRejected),
+    [...leaderState.followers.values()].map((f) => f.state === "rejected"),
     [false, true],
   );
 });

@@ -7,10 +7,10 @@
 import { canSpareFollower } from "../../metadata/link_faults.ts";
 import type { LeaveReason } from "../../metadata/state_changes.ts";
 import {
+  hasReportedOffsets,
   isCaughtUp,
   isKeptOut,
   type Progress,
-  UNKNOWN_END,
 } from "./follower_progress.ts";
 
 /** What a broker knows about the other brokers. */
@@ -80,18 +80,15 @@ export function standingOf(
   { isr, proposed, epochStartOffset }: IsrFacts,
   facts: LeaderFacts,
 ): Standing {
-  const { brokerId, endOffset, isRejected, hasLeftIsr } = follower;
+  const { brokerId, state, endOffset } = follower;
   const { brokers, highWatermark, isFetching } = facts;
   if (isr.includes(brokerId)) {
     if (brokers.isSilent(brokerId)) return LEAVING.silent;
     if (isCaughtUp(follower, facts)) return IN_SYNC;
-    if (endOffset !== UNKNOWN_END) {
-      return LEAVING[
-        endOffset < highWatermark ? "below-high-watermark" : "lagging"
-      ];
-    }
-    const isDiscarded = follower.caughtUpMs === -Infinity;
-    return LEAVING[isDiscarded ? "progress-discarded" : "lagging"];
+    if (state === "unknown") return LEAVING["progress-discarded"];
+    return hasReportedOffsets(follower) && endOffset < highWatermark
+      ? LEAVING["below-high-watermark"]
+      : LEAVING.lagging;
   }
 
   // The controller may have accepted a proposal already, so its members always count.
@@ -108,8 +105,8 @@ export function standingOf(
   }
   // A follower that is about to join counts too, so that it can reach the high watermark.
   const counts = isProposed ||
-    (isCaughtUp(follower, facts) && !isRejected && !hasLeftIsr &&
-      !isKeptOut(follower, facts));
+    (state !== "rejected" && state !== "removed" &&
+      isCaughtUp(follower, facts) && !isKeptOut(follower, facts));
   // Records from before this leader epoch may have been acknowledged.
   if (endOffset < highWatermark || endOffset < epochStartOffset) {
     return outside("catching-up", counts);

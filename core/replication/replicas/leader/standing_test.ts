@@ -15,6 +15,7 @@ function standing(given: Case): string {
   const { counts, mayJoin, mustLeave, reason } = standingOf(
     {
       ...newProgress(2, { isInSync: true, nowMs: 900 }),
+      state: "fetching",
       endOffset: 8,
       ...given,
     },
@@ -38,13 +39,13 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   ["a late member", { isr, caughtUpMs: 899 }, "lagging counts leaves"],
   [
     "a member that never fetches",
-    { isr, caughtUpMs: 899, endOffset: -1 },
+    { isr, state: "awaited", caughtUpMs: 899, endOffset: -1 },
     "lagging counts leaves",
   ],
   ["a silent member", { isr, isSilent: yes }, "silent counts leaves"],
   [
     "a restarted member",
-    { isr, caughtUpMs: -Infinity, endOffset: -1 },
+    { isr, state: "unknown", caughtUpMs: -Infinity, endOffset: -1 },
     "progress-discarded counts leaves",
   ],
   [
@@ -94,8 +95,8 @@ const CASES: readonly (readonly [string, Case, string])[] = [
     { isFetching: no },
     "not-fetching counts",
   ],
-  ["a rejected follower", { isRejected: true }, "caught-up joins"],
-  ["a removed follower", { hasLeftIsr: true }, "caught-up joins"],
+  ["a rejected follower", { state: "rejected" }, "caught-up joins"],
+  ["a removed follower", { state: "removed" }, "caught-up joins"],
 ];
 
 Deno.test("each follower has one standing, with its reason", () => {

@@ -1,7 +1,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { MetadataCatchUp } from "../../../broker/dispatch/catch_up.ts";
 import { CHANGING_APIS } from "../../../broker/dispatch/changing_apis.ts";
-import { AUDIT_ROWS } from "../../../broker/features/audit/audited_api.ts";
+import { servedApis } from "../../../broker/features/mod.ts";
 import { apiByKey } from "../../../platform/wire/kafka/api_keys.ts";
 import { expectCaught, replace } from "../safeguards.ts";
 import { runScenario } from "../scenario.ts";
@@ -14,22 +14,24 @@ function namesOf(keys: readonly number[]): string[] {
   return keys.map((key) => apiByKey(key)!.name).sort();
 }
 
-Deno.test("every audited API has a row in the table of changing APIs", () => {
+Deno.test("every changing API has a handler in core/broker/handlers/apis.ts or in a feature", () => {
+  const served = new Set(servedApis.map(({ key }) => key));
   deepEqual(
-    namesOf([...AUDIT_ROWS.keys()].filter((key) => !CHANGING_APIS.has(key))),
+    namesOf([...CHANGING_APIS.keys()].filter((key) => !served.has(key))),
     [],
   );
 });
 
-Deno.test("every API that catches up has a case", () => {
-  deepEqual(
-    CASES.map(({ api }) => api).sort(),
-    namesOf(
-      [...CHANGING_APIS].filter(([, rule]) => rule !== "none").map(([key]) =>
-        key
-      ),
+Deno.test("every API that catches up has a case in cases.ts", () => {
+  const cases: string[] = CASES.map(({ api }) => api).sort();
+  const expected = namesOf(
+    [...CHANGING_APIS].filter(([, rule]) => rule !== "none").map(([key]) =>
+      key
     ),
   );
+  // Node shortens a long list, which would hide the missing name.
+  deepEqual(expected.filter((name) => !cases.includes(name)), []);
+  deepEqual(cases, expected);
 });
 
 const ACL_CASES = CASES.filter(({ subject }) => subject === "acl");

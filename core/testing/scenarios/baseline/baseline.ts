@@ -4,7 +4,7 @@
 
 import { sum } from "../../../platform/base/sum.ts";
 import { sleep } from "../../../platform/host/host.ts";
-import { shareOf } from "../../../tools/mirror/offsets/ledger.ts";
+import { shardOf } from "../../../tools/mirror/state_store.ts";
 import { loadLazyModules } from "../../lazy_modules.ts";
 import { simHost } from "../../sim/host.ts";
 import { BOUNDS } from "./bounds.ts";
@@ -92,14 +92,14 @@ export async function findLeaks(
 
 /**
  * Without digits, because some tables take names that differ only in numbers for one. All belong to
- * one share of the mirror, which opens connections for each share that it uses.
+ * one shard of the mirror, which opens connections for each shard that it uses.
  */
 function* freshNames(): Generator<string, never> {
   for (let number = 100_000;; number++) {
     const name = `fresh_${
       `${number}`.replace(/\d/g, (digit) => "abcdefghij"[Number(digit)])
     }`;
-    if (shareOf(name) === shareOf("busy")) yield name;
+    if (shardOf(name) === shardOf("busy")) yield name;
   }
 }
 

@@ -2,7 +2,6 @@
 // call reports with what has happened. `KQ_CASES=PATTERN` runs only the calls that match.
 
 import { deepEqual, ok } from "node:assert/strict";
-import { CHANGING_APIS } from "../../../broker/dispatch/changing_apis.ts";
 import { createAdmin } from "../../../client/admin.ts";
 import { CHANGE_ADVICE } from "../../../client/change_advice.ts";
 import {
@@ -16,7 +15,7 @@ import {
 import { createProducer } from "../../../client/producer.ts";
 import { outcomeOf } from "../../../platform/base/change_outcome.ts";
 import { HostError } from "../../../platform/host/host.ts";
-import { apiByKey, apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
+import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { commandOf } from "../commands/terminal.ts";
 import { CommandCluster } from "../commands/world.ts";
@@ -156,15 +155,7 @@ Deno.test("every changing call of the library has a case", async () => {
   deepEqual(new Set(CASES.map(({ call }) => call)), new Set(changing));
 });
 
-Deno.test("every changing request has advice, whose command exists", () => {
-  const others =
-    // Only brokers, mirrors and Java's clients send these, or they store nothing.
-    /^(ForwardToController|ReportBadReplica|MirrorPartitions|\w+DelegationToken|ExportScramCredentials)$/;
-  deepEqual(
-    [...CHANGING_APIS.keys()].map((key) => apiByKey(key)!.name)
-      .filter((name) => !(name in CHANGE_ADVICE) && !others.test(name)),
-    [],
-  );
+Deno.test("the command of every advice exists", () => {
   for (const advice of Object.values(CHANGE_ADVICE)) {
     ok(commandOf(/check with (?:kq )?([^;]+)/.exec(advice)![1]), advice);
   }

@@ -9,6 +9,8 @@
 //
 // One topic has no replication, so that records do get lost.
 
+import { CHECKPOINT_FILES } from "../../../log/directories/checkpoint_kinds.ts";
+import { MANIFEST } from "../../../log/manifest/manifest_file.ts";
 import { DAY_MS, HOUR_MS } from "../../../platform/base/units.ts";
 import { CONTROLLER_PORT } from "../../fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../lazy_modules.ts";
@@ -35,9 +37,9 @@ const DEMOTED_MS = 30_000;
 const FIREWALL_IDLE_MS = 15_000;
 /** Without all of these, nothing shows that a log was longer. */
 const END_FILES = [
-  ".kq-manifest",
-  "recovery-point-offset-checkpoint",
-  "replication-offset-checkpoint",
+  MANIFEST,
+  CHECKPOINT_FILES.recoveryPoint,
+  CHECKPOINT_FILES.highWatermark,
 ];
 
 interface Stage {

@@ -8,7 +8,7 @@ import {
   joinBatches,
   splitFetched,
 } from "../../../client/batches/batch_views.ts";
-import { compareLastBatch, seamOf } from "../../transfer/last_batch.ts";
+import { checksumOf, compareLastBatch } from "../../transfer/last_batch.ts";
 import {
   batchBaseOffset,
   batchCrcIsValid,
@@ -230,19 +230,19 @@ export class PartitionCopy {
         state.rolledBack.push(ended.transaction);
       }
     }
-    const bytes = joinBatches(batches), seam = seamOf(batches.at(-1)!);
+    const bytes = joinBatches(batches), last = checksumOf(batches.at(-1)!);
     const blob = packs.add(bytes);
     this.context.onUpload(blob.sizeBytes);
     const isIncrement = bytes.length < SMALL_BYTES &&
-      seam.lastOffset + 1 >= target.endOffset;
+      last.lastOffset + 1 >= target.endOffset;
     appendExtent(state.index, {
       level: 0,
       blob,
       baseOffset: batchBaseOffset(batches[0]),
-      endOffset: seam.lastOffset + 1,
+      endOffset: last.lastOffset + 1,
       dataBytes: bytes.length,
       maxTimestampMs,
-      lastChecksum: seam.checksum,
+      lastChecksum: last.checksum,
       open: tracker.open,
       aborted,
       ...isIncrement && { copiedMs: this.context.nowMs() },
@@ -258,8 +258,8 @@ export class PartitionCopy {
       if (endOffset > target.endOffset) return "differs";
       if (endOffset <= target.startOffset) return "same";
       const batch = await fetchBatch(endOffset - 1);
-      const seam = { lastOffset: endOffset - 1, checksum: lastChecksum };
-      return batch ? compareLastBatch(seam, batch) : "compacted";
+      const last = { lastOffset: endOffset - 1, checksum: lastChecksum };
+      return batch ? compareLastBatch(last, batch) : "compacted";
     };
     let { index } = state;
     for (let last; (last = lastExtent(index)) !== undefined;) {

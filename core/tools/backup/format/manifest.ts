@@ -63,7 +63,7 @@ interface Summary {
 /** Consecutive record batches of one partition, as the source sent them. */
 export interface Extent extends Summary {
   readonly level: 0;
-  /** Identifies the last batch (`seamOf`), to detect that the source has diverged. */
+  /** Identifies the last batch (`checksumOf`), to detect that the source has diverged. */
   readonly lastChecksum: number | null;
   /** The transactions that are open after the last batch. */
   readonly open: readonly OpenTransaction[];

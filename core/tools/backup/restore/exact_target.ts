@@ -9,14 +9,14 @@ import { concatBytes } from "../../../platform/base/bytes.ts";
 import { MIB } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
 import {
-  askCopies,
-  askMarked,
-  type CopyCall,
-  isOtherMark,
-  type Mark,
-  markOf,
-  NO_MARK,
-  setMark,
+  callLeaders,
+  callWhenApplied,
+  isStateMismatch,
+  type MirrorCall,
+  type MirrorState,
+  mirrorStateOf,
+  NOT_MIRRORED,
+  setMirrorState,
 } from "../../mirror/sink/mirror_calls.ts";
 import { splitBatches } from "../../../client/batches/batch_views.ts";
 import { changeSettings } from "../../mirror/topic_settings.ts";
@@ -70,17 +70,17 @@ export class ExactTarget implements RestoreTarget {
   }
 
   async inspect(topics: readonly RestoredTopic[]) {
-    const marks =
+    const states =
       (await readSettings(this.admin, topics.map(({ name }) => name)))
-        .map((settings) => markOf(orThrow(settings)));
+        .map((settings) => mirrorStateOf(orThrow(settings)));
     const isOwn = (index: number) =>
-      marks[index].source === topics[index].label;
+      states[index].source === topics[index].label;
     // The labels are removed only after every topic is open.
-    const isReleasing = marks.every(({ state }) => state === "none") &&
+    const isReleasing = states.every(({ state }) => state === "none") &&
       topics.some((_, index) => isOwn(index));
     return new Map(
       topics.map(({ name, label }, index): [string, FoundTopic] => {
-        const { state, source } = marks[index];
+        const { state, source } = states[index];
         if (isOwn(index) && state === "closed") this.#closed.add(name);
         return [name, {
           label: source || (isReleasing ? label : null),
@@ -122,7 +122,8 @@ export class ExactTarget implements RestoreTarget {
     { groupOffsets, onOffset }: PartitionWrite,
   ): Promise<number[]> {
     const source = topic.source.partitions[partition];
-    const call = { topic: topic.name, partition, mark: markIn(topic, "copy") };
+    const mirrorState = stateIn(topic, "copy");
+    const call = { topic: topic.name, partition, mirrorState };
     if (!this.#closed.has(topic.name)) {
       await retrying(
         this.job,
@@ -134,7 +135,7 @@ export class ExactTarget implements RestoreTarget {
         // An append whose response was lost has moved the log end offset.
         (error) =>
           isTransient(error) || hasName(error, "OFFSET_OUT_OF_RANGE") ||
-          isOtherMark(error as Error),
+          isStateMismatch(error as Error),
       );
     }
     onOffset(source.endOffset);
@@ -143,39 +144,48 @@ export class ExactTarget implements RestoreTarget {
 
   seal(topics: readonly RestoredTopic[]): Promise<void> {
     return this.#forEach(topics, async (topic) => {
-      const mark = markIn(topic, "closed");
+      const mirrorState = stateIn(topic, "closed");
       const settings = this.#finalSettings.get(topic.name);
       if (settings) await changeSettings(this.admin, topic.name, settings);
-      await setMark(this.admin, topic.name, mark);
-      await askMarked(this.admin, "abort", callsOf(topic, mark));
+      await this.#apply(topic, mirrorState, "abort");
     });
   }
 
   async release(topics: readonly RestoredTopic[]): Promise<void> {
     await this.#forEach(
       topics,
-      (topic) => setMark(this.admin, topic.name, markIn(topic, "none")),
+      (topic) => setMirrorState(this.admin, topic.name, stateIn(topic, "none")),
     );
-    await this.#forEach(topics, async (topic) => {
-      await setMark(this.admin, topic.name, NO_MARK);
-      // A producer that starts right after the restore must not be rejected.
-      await askMarked(this.admin, "describe", callsOf(topic, NO_MARK));
-    });
+    // A producer that starts right after the restore must not be rejected.
+    await this.#forEach(topics, (each) => this.#apply(each, NOT_MIRRORED));
+  }
+
+  /** Sets the state, and sends a request to the leaders once they have applied it. */
+  async #apply(
+    { name, source }: RestoredTopic,
+    mirrorState: MirrorState,
+    action: "describe" | "abort" = "describe",
+  ): Promise<void> {
+    await setMirrorState(this.admin, name, mirrorState);
+    const calls = partitionsOf(name, source.partitions.length).map((
+      partition,
+    ) => ({ ...partition, mirrorState }));
+    await callWhenApplied(this.admin, action, calls);
   }
 
   async #append(
-    call: CopyCall,
+    call: MirrorCall,
     source: SnapshotPartition,
     onOffset: (offset: number) => void,
   ): Promise<void> {
-    const ask = async (action: "describe" | "append", own: CopyCall) =>
-      valuesOf(await askCopies(this.admin, action, [own]))[0];
-    const log = await ask("describe", call);
+    const send = async (action: "describe" | "append", own: MirrorCall) =>
+      valuesOf(await callLeaders(this.admin, action, [own]))[0];
+    const log = await send("describe", call);
     let offset = log.endOffset;
     const append = async (records: Uint8Array) => {
       checkInterrupted(this.job);
       const { startOffset } = source;
-      await ask("append", { ...call, offset, startOffset, records });
+      await send("append", { ...call, offset, startOffset, records });
       offset = batchLastOffset(splitBatches(records).at(-1)!) + 1;
       if (this.#finalSettings.has(call.topic)) {
         await this.#pacer?.appended(call, offset, records.length);
@@ -213,13 +223,11 @@ export class ExactTarget implements RestoreTarget {
   }
 }
 
-function markIn({ label }: RestoredTopic, state: Mark["state"]): Mark {
+function stateIn(
+  { label }: RestoredTopic,
+  state: MirrorState["state"],
+): MirrorState {
   return { state, source: label };
-}
-
-function callsOf({ name, source }: RestoredTopic, mark: Mark): CopyCall[] {
-  return partitionsOf(name, source.partitions.length)
-    .map((partition) => ({ ...partition, mark }));
 }
 
 async function* joinSmall(

@@ -428,7 +428,7 @@ function paced(
       sizeBytes: source.sizeBytes,
       async *read(fromOffset, memory) {
         for await (const bytes of source.read(fromOffset, memory)) {
-          await rate.pay(bytes.length);
+          await rate.throttle(bytes.length);
           yield bytes;
         }
       },

@@ -21,11 +21,11 @@ import {
   readGroupTypes,
 } from "../../inventory/groups.ts";
 import { throwFirst } from "../../../client/results.ts";
-import { activeGroups, hasShareGroups } from "../offsets/groups.ts";
+import { activeGroups, hasShareGroups, lacksApi } from "../offsets/groups.ts";
 import { movingTopics } from "./topics.ts";
 import { partitionKey } from "../../../client/metadata.ts";
 import { hiddenByAcls, offlineCoordinators } from "../../access/visibility.ts";
-import type { Mirrored } from "../flow_status.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import {
   copiesGroupSettings,
   type GroupDifference,
@@ -39,8 +39,6 @@ import {
   INTERNAL_GROUP_SETTINGS,
   isStreamsSetting,
 } from "../../../platform/config/group/group_config.ts";
-import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
-import type { Admin } from "../../../client/admin.ts";
 
 export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
   const { flow, from, to, toAlias, isNarrowed } = comparison;
@@ -149,7 +147,7 @@ export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
   const streamsGroups = [...byGroup.keys()].filter((group) =>
     types.get(group) === "streams"
   );
-  if (streamsGroups.length > 0 && await lacksStreamsGroups(to)) {
+  if (streamsGroups.length > 0 && await lacksApi(to, "StreamsGroupHeartbeat")) {
     const advice = finding(
       "not transferable",
       `${toAlias} has no streams groups; upgrade it, or use group.protocol=classic, which keeps the offsets`,
@@ -159,13 +157,6 @@ export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
     );
   }
   return [...items, ...await unlistedItems(comparison)];
-}
-
-async function lacksStreamsGroups(admin: Admin): Promise<boolean> {
-  return (await admin.apiVersions()).some(({ error, apis }) =>
-    error === null &&
-    !apis.some(({ key }) => key === apiKeys.StreamsGroupHeartbeat)
-  );
 }
 
 /** A listing silently omits groups that ACLs hide, or whose group coordinator is offline. */
@@ -200,7 +191,7 @@ export function copiesOffsets({ flow: { config } }: Comparison): boolean {
 /** Compares a group's offsets in one topic; `null` if they are equal. */
 function positionFinding(
   comparison: Comparison,
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   offsets: readonly GroupOffset[],
   positions: ReadonlyMap<string, number>,
   hasMembers: boolean,
@@ -239,7 +230,7 @@ function positionFinding(
     }
     // An offset that is not mirrored yet translates to the end of the mirror topic.
     const isPending = !isBack && !hasMoved && (
-      (actual > wanted && isRewound(mirrored.ledger, committed, actual)) ||
+      (actual > wanted && isRewound(mirrored.store, committed, actual)) ||
       (actual === wanted &&
         offset > (mirrored.map(partition)?.position ?? offset))
     );

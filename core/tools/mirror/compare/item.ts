@@ -2,7 +2,7 @@
 
 import type { Missing } from "../offsets/lag.ts";
 import type { Direction } from "../direction.ts";
-import type { Mirrored } from "../flow_status.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import type { Flow } from "../flows.ts";
 import { isPromoted } from "../topic_state.ts";
 import type { NotChecked } from "../../cli/check_result.ts";
@@ -42,13 +42,13 @@ export interface Item extends Finding {
 
 /** What is compared. */
 export interface Comparison extends Direction {
-  readonly topics: readonly Mirrored[];
+  readonly topics: readonly MirroredTopic[];
   /** Whether the user named topics, so that only those and their groups count. */
   readonly isNarrowed: boolean;
   /** Whether a promotion or a failback follows, which copies what is due. */
   readonly isCutover: boolean;
   /** The topics whose remaining records the promotion copies. */
-  readonly completed?: ReadonlySet<Mirrored>;
+  readonly toCatchUp?: ReadonlySet<MirroredTopic>;
 }
 
 export const EQUAL: Finding = { status: "equal", detail: "" };

@@ -11,8 +11,8 @@ import {
 import { movingTopics } from "./topics.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { EVERYTHING, KINDS } from "../../inventory/inventory.ts";
-import { mapAtOnce } from "../link.ts";
-import type { Mirrored } from "../flow_status.ts";
+import { mapAtOnce } from "../clients.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import type { PartitionRange } from "../../inventory/topics.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { countOf, expiredOf, hasRecords } from "../offsets/lag.ts";
@@ -47,36 +47,25 @@ export async function compareRanges(comparison: Comparison): Promise<Item[]> {
     from,
     new Set(topics.map(({ topic }) => topic)),
   );
-  return (await mapAtOnce(
-    topics,
-    (each) =>
-      rangeItems(
-        comparison,
-        each,
-        originals.get(each.topic) ?? [],
-        copies.get(each.copyName) ?? [],
-      ),
-  )).flat();
-}
-
-async function rangeItems(
-  comparison: Comparison,
-  mirrored: Mirrored,
-  originals: readonly PartitionRange[],
-  copies: readonly PartitionRange[],
-): Promise<Item[]> {
-  const ranges = { comparison, mirrored, originals, copies };
-  return itemsOf("records", mirrored.topic, [
-    ...await newestOnSource(ranges),
-    ...await oldestOnSource(ranges),
-    ...skippedByFailback(ranges),
-    ...await onlyOnTarget(ranges),
-  ]);
+  return (await mapAtOnce(topics, async (mirrored) => {
+    const ranges = {
+      comparison,
+      mirrored,
+      originals: originals.get(mirrored.topic) ?? [],
+      copies: copies.get(mirrored.copyName) ?? [],
+    };
+    return itemsOf("records", mirrored.topic, [
+      ...await newestOnSource(ranges),
+      ...await oldestOnSource(ranges),
+      ...skippedByFailback(ranges),
+      ...await onlyOnTarget(ranges),
+    ]);
+  })).flat();
 }
 
 interface Ranges {
   readonly comparison: Comparison;
-  readonly mirrored: Mirrored;
+  readonly mirrored: MirroredTopic;
   readonly originals: readonly PartitionRange[];
   readonly copies: readonly PartitionRange[];
 }
@@ -84,7 +73,7 @@ interface Ranges {
 async function newestOnSource(
   { comparison, mirrored, originals, copies }: Ranges,
 ): Promise<Finding[]> {
-  const { fromAlias, isCutover, completed } = comparison;
+  const { fromAlias, isCutover, toCatchUp } = comparison;
   const { state, keepsOffsets } = mirrored;
   if (isFailingBack(state)) {
     return [
@@ -105,7 +94,7 @@ async function newestOnSource(
   );
   if (lag === 0) return [];
   const what = `the newest ${lag} are only on ${fromAlias}`;
-  if (completed?.has(mirrored)) {
+  if (toCatchUp?.has(mirrored)) {
     return [finding("behind", `${what}; promote copies them`)];
   }
   return [finding(isFollowing && !isCutover ? "behind" : "missing", what)];
@@ -147,12 +136,12 @@ function skippedByFailback(
   { comparison: { flow, fromAlias, toAlias }, mirrored, originals, copies }:
     Ranges,
 ): Finding[] {
-  const { ledger, topic, copy, copyName, state } = mirrored;
+  const { store, topic, copy, copyName, state } = mirrored;
   const remedy = state === "mirroring"
     ? `; to mirror them again, delete ${copyName} on ${toAlias}`
     : "";
   const count = sum(
-    ledger.skipped(topic, copy!.topicId).map(({ partition, offset, end }) =>
+    store.skipped(topic, copy!.topicId).map(({ partition, offset, end }) =>
       Math.max(0, end - Math.max(offset, originals[partition]?.start ?? end))
     ),
   );
@@ -183,7 +172,7 @@ function skippedByFailback(
 async function onlyOnTarget(
   { comparison: { flow, toAlias }, mirrored, originals, copies }: Ranges,
 ): Promise<Finding[]> {
-  const { link: { target }, copy, keepsOffsets, ledger, promotedOffsets } =
+  const { clients: { target }, copy, keepsOffsets, store, promotedOffsets } =
     mirrored;
   const findings: Finding[] = [];
   // What the mirror has written since the source's ranges were read does not count.
@@ -192,11 +181,11 @@ async function onlyOnTarget(
       start,
       end: Math.min(end, copies[partition]?.end ?? 0),
     }));
-  if (!keepsOffsets) await ledger.read();
+  if (!keepsOffsets) await store.read();
   const hasRecordsIn = async (
     spanOf: (partition: number) => Span,
   ): Promise<boolean> =>
-    (await mapAtOnce([...stable.entries()], ([partition, own]) => {
+    (await mapAtOnce(stable, (own, partition) => {
       const { start, end } = spanOf(partition);
       return hasRecords(target, {
         topic: copy!.name,
@@ -241,7 +230,7 @@ async function onlyOnTarget(
 /** For a mirror topic with records that its source has deleted. */
 function growthAdvice(
   flow: Flow,
-  { topic, original, copy, state }: Mirrored,
+  { topic, original, copy, state }: MirroredTopic,
 ): string {
   if (state !== "mirroring" || !keepsEverything(copy!.settings)) return "";
   return followsStartOffset(flow, topic, original!.settings, copy!.settings)

@@ -12,20 +12,20 @@ import {
   type Status,
   warning,
 } from "./item.ts";
-import type { Mirrored } from "../flow_status.ts";
-import { isReturnable } from "../failover/failback.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
+import { canFailBack } from "../failover/failback.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { listTopics } from "../../inventory/topics.ts";
 import { knownTopic } from "../../../client/topic_lookups.ts";
 import { AUDIT_TOPIC } from "../../../platform/logging/audit_event.ts";
 import {
-  obstacleOf,
-  type Recipient,
-  recipientOf,
   returnedSettings,
+  skipReasonOf,
+  type TargetTopic,
+  targetTopicOf,
 } from "../topic_settings.ts";
-import { stageOf } from "../described.ts";
-import { surplusPartitions } from "../pairing.ts";
+import { replicaCountOf, stageOf } from "../topic_sync.ts";
+import { surplusPartitions } from "../topic_mapper.ts";
 import { isManagedSetting, type Settings } from "../../inventory/settings.ts";
 import { intervalMs } from "../flow_config.ts";
 import { isTuningSetting } from "../../../client/admin/internal_topics.ts";
@@ -34,10 +34,10 @@ import { isPromoted } from "../topic_state.ts";
 /** The topics whose records move in the comparison's direction, by their names on the sending cluster. */
 export function movingTopics(
   { topics, isBack }: Comparison,
-): Map<string, Mirrored> {
+): Map<string, MirroredTopic> {
   return new Map(
     topics.filter((each) =>
-      isBack ? isReturnable(each) : each.isCopied && each.hasOriginal
+      isBack ? canFailBack(each) : each.isCopied && each.hasOriginal
     )
       .map((each) => [isBack ? each.copyName : each.topic, each]),
   );
@@ -46,17 +46,17 @@ export function movingTopics(
 export async function compareTopics(comparison: Comparison): Promise<Item[]> {
   const { flow: { names }, topics, isBack, isNarrowed, from, to, toAlias } =
     comparison;
-  const paired = topics.filter((each) =>
+  const mapped = topics.filter((each) =>
     isBack ? each.isCopied : each.original !== null
   );
-  const items = paired.flatMap((each) =>
+  const items = mapped.flatMap((each) =>
     isBack
-      ? itemsOf("topic", each.copyName, returnFindings(comparison, each))
+      ? itemsOf("topic", each.copyName, failbackFindings(comparison, each))
       : itemsOf("topic", each.topic, topicFindings(comparison, each))
   );
   if (isNarrowed) return items;
-  const originals = new Set(paired.map(({ topic }) => topic));
-  const copies = new Set(paired.map(({ copyName }) => copyName));
+  const originals = new Set(mapped.map(({ topic }) => topic));
+  const copies = new Set(mapped.map(({ copyName }) => copyName));
   const others = (admin: Admin, known: ReadonlySet<string>) =>
     listTopics(
       admin,
@@ -116,10 +116,13 @@ function leftBehind(
     : notChosen(flow, "topics", name);
 }
 
-function topicFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
+function topicFindings(
+  comparison: Comparison,
+  mirrored: MirroredTopic,
+): Finding[] {
   const { flow, fromAlias, toAlias } = comparison;
   const { topic, original, copy, copyName, state } = mirrored;
-  const { stopped } = mirrored.ledger.note(topic);
+  const { stopped } = mirrored.store.note(topic);
   if (state === "recreated") {
     return [
       finding(
@@ -139,20 +142,20 @@ function topicFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
   const findings = settingFindings(
     comparison,
     original!.settings,
-    recipientOf(
+    targetTopicOf(
       copy!,
-      isPromoted(state) ? "cutover" : stageOf(mirrored.mark),
+      isPromoted(state) ? "cutover" : stageOf(mirrored.mirrorState),
     ),
     isPromoted(state),
   );
-  const isCompleted = comparison.completed?.has(mirrored) === true;
+  const catchesUp = comparison.toCatchUp?.has(mirrored) === true;
   if (stopped !== undefined && state === "mirroring") {
     findings.push(finding("different", stopped));
   }
   const [count, copyCount] = [original!, copy!].map(({ partitions }) =>
     partitions.length
   );
-  if (copyCount < count && isCompleted) {
+  if (copyCount < count && catchesUp) {
     findings.push(
       overdue(comparison, "different", `${count - copyCount} more partitions`),
     );
@@ -171,9 +174,7 @@ function topicFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
         : `${count} partitions on ${fromAlias}, ${copyCount} on ${toAlias}`,
     ));
   }
-  const [replicas, copyReplicas] = [original!, copy!].map(({ partitions }) =>
-    partitions[0].replicas.length
-  );
+  const [replicas, copyReplicas] = [original!, copy!].map(replicaCountOf);
   if (copyReplicas < replicas) {
     findings.push(finding(
       flow.given.has("replication.factor") ? "excluded" : "not transferable",
@@ -191,16 +192,19 @@ function topicFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
   return findings;
 }
 
-function returnFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
+function failbackFindings(
+  comparison: Comparison,
+  mirrored: MirroredTopic,
+): Finding[] {
   const { original, copy } = mirrored;
-  if (!isReturnable(mirrored)) return [];
+  if (!canFailBack(mirrored)) return [];
   if (original === null) {
     return [overdue(comparison, "missing", `not on ${comparison.toAlias}`)];
   }
   const findings = settingFindings(
     comparison,
     returnedSettings(copy!, original.settings),
-    recipientOf(original, "cutover"),
+    targetTopicOf(original, "cutover"),
   );
   const added = copy!.partitions.length - original.partitions.length;
   return added > 0
@@ -214,12 +218,12 @@ function returnFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
 function settingFindings(
   comparison: Comparison,
   original: Settings,
-  recipient: Recipient,
+  target: TargetTopic,
   wasPromoted = false,
 ): Finding[] {
   const { flow, toAlias } = comparison;
   return [...original.all].flatMap(([key, value]): Finding | [] => {
-    const present = recipient.settings.all.get(key);
+    const present = target.settings.all.get(key);
     if (present === value || isManagedSetting(key)) return [];
     const what = `${key}=${value}, but ${present ?? "unknown"} on ${toAlias}`;
     const because = (status: Status, why: string): Finding =>
@@ -229,7 +233,7 @@ function settingFindings(
         "excluded",
         flow.given.has(setting) ? `by the setting ${setting}` : BY_MIRROR_MAKER,
       );
-    switch (obstacleOf(flow, key, original, recipient)) {
+    switch (skipReasonOf(flow, key, original, target)) {
       case "unknown":
         return original.own.has(key)
           ? because("not transferable", "check that clients work without it")

@@ -2,7 +2,6 @@
 // mirror copies the records for as long as it makes progress, and otherwise this process does.
 
 import { asError } from "../../../client/client_error.ts";
-import { throwFirst } from "../../../client/results.ts";
 import { spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { sleep } from "../../../platform/host/host.ts";
@@ -12,14 +11,15 @@ import {
 } from "../../../platform/record/batch_header.ts";
 import { orThrow } from "../../inventory/read_errors.ts";
 import { FlowLog } from "../flow_log.ts";
-import type { Mirrored } from "../flow_status.ts";
-import { mapAtOnce } from "../link.ts";
-import { Pairing } from "../pairing.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
+import { type FlowClients, mapAtOnce, tryAll } from "../clients.ts";
+import { keepsOffsets, type Sink } from "../partition.ts";
+import { TopicMapper } from "../topic_mapper.ts";
 import { RateLimit } from "../rate_limit.ts";
 import { ExactSink } from "../sink/exact_sink.ts";
 import { TranslatingSink } from "../sink/translating_sink.ts";
 import { TopicStoppedError } from "../topic_errors.ts";
-import { copyAll, patiently } from "./copy_records.ts";
+import { copyAll, withRetries } from "./copy_records.ts";
 import { batchesFrom, hasDiverged } from "./divergence.ts";
 import { transition } from "./transition.ts";
 
@@ -33,7 +33,7 @@ const STALL_TIMEOUTS = 6;
 
 /** What a mirror topic lacks. */
 export interface Backlog {
-  readonly mirrored: Mirrored;
+  readonly mirrored: MirroredTopic;
   /** The source offsets up to which the partitions must be mirrored. */
   readonly ends: readonly number[];
   readonly recordCount: number;
@@ -41,15 +41,14 @@ export interface Backlog {
   readonly canCopy: boolean;
 }
 
-export async function backlogOf(mirrored: Mirrored): Promise<Backlog> {
-  const { link: { source }, original, keepsOffsets, hasOriginal, state } =
-    mirrored;
-  if (!keepsOffsets) await mirrored.ledger.read();
+export async function backlogOf(mirrored: MirroredTopic): Promise<Backlog> {
+  const { clients: { source }, original, hasOriginal, state } = mirrored;
+  if (!mirrored.keepsOffsets) await mirrored.store.read();
   // The target is read first, so that it never seems to be ahead.
   const positions = hasOriginal ? await mirrored.positions() : [];
   const spans = await spansOf(source, original!.partitions);
   const highWatermarks = spans.map(({ end }) => end);
-  const ends = keepsOffsets
+  const ends = mirrored.keepsOffsets
     ? highWatermarks
     : await committedEnds(mirrored, highWatermarks);
   const recordCount = sum(
@@ -66,51 +65,45 @@ export async function backlogOf(mirrored: Mirrored): Promise<Backlog> {
 
 /** The last stable offsets, unless an open transaction holds back other producers' records. */
 async function committedEnds(
-  { link: { source }, topic, original }: Mirrored,
+  { clients: { source }, topic, original }: MirroredTopic,
   highWatermarks: readonly number[],
 ): Promise<number[]> {
   const stable = await spansOf(source, original!.partitions, "read_committed");
-  return await mapAtOnce(
-    [...stable.entries()],
-    async ([partition, { end: offset }]) => {
-      const end = highWatermarks[partition];
-      for await (
-        const batch of batchesFrom(source, { topic, partition, offset }, end)
-      ) {
-        if (!batchIsTransactional(batch) || batchIsControl(batch)) return end;
-      }
-      return offset;
-    },
-  );
+  return await mapAtOnce(stable, async ({ end: offset }, partition) => {
+    const end = highWatermarks[partition];
+    for await (
+      const batch of batchesFrom(source, { topic, partition, offset }, end)
+    ) {
+      if (!batchIsTransactional(batch) || batchIsControl(batch)) return end;
+    }
+    return offset;
+  });
 }
 
 /** @throws {TopicStoppedError} With the topics that could not be completed. */
 export async function catchUp(
   backlogs: readonly Backlog[],
-  say: (line: string) => void,
+  note: (line: string) => void,
 ): Promise<void> {
-  const shares = Map.groupBy(
+  const shards = Map.groupBy(
     backlogs.filter(({ canCopy }) => canCopy),
-    ({ mirrored }) => mirrored.ledger,
+    ({ mirrored }) => mirrored.store,
   );
-  throwFirst(
-    await Promise.all([...shares.values()].map(async (own) => ({
-      error: await catchUpShare(own, say).then(() => null, asError),
-    }))),
-  );
+  await tryAll([...shards.values()], (own) => catchUpShard(own, note));
 }
 
-async function catchUpShare(
+async function catchUpShard(
   backlogs: readonly Backlog[],
-  say: (line: string) => void,
+  note: (line: string) => void,
 ): Promise<void> {
-  const { link: { host: { clock }, timeoutMs }, ledger } = backlogs[0].mirrored;
+  const { clients: { host: { clock }, timeoutMs }, store } =
+    backlogs[0].mirrored;
   const isRecent = (timeMs = -Infinity): boolean =>
     clock.wallMs() - timeMs < MIRROR_ALIVE_MS;
   let pending = backlogs, leastLeft = Infinity, progressMs = 0;
   let failure: Error | null = null;
   for (;; await sleep(clock, POLL_MS)) {
-    await ledger.read();
+    await store.read();
     const left = await mapAtOnce(pending, remainingWork);
     pending = pending.filter((_, index) => left[index] > 0);
     if (pending.length === 0) return;
@@ -135,11 +128,11 @@ async function catchUpShare(
       if (each.allows("resume")) await transition(each, { event: "resume" });
     }
     const unattended = topics.filter(({ topic }) =>
-      idleMs >= MIRROR_IDLE_MS || !isRecent(ledger.seen(topic)?.timeMs)
+      idleMs >= MIRROR_IDLE_MS || !isRecent(store.seen(topic)?.timeMs)
     );
     if (unattended.length === 0) continue;
     // Only an open transaction lets a copy end without progress.
-    failure = await copy(unattended, isRecent(ledger.allSeen[0]?.timeMs), say)
+    failure = await copy(unattended, isRecent(store.allSeen[0]?.timeMs), note)
       .then(
         () => new Error("they follow a transaction that is open on the source"),
         asError,
@@ -158,44 +151,31 @@ async function remainingWork({ mirrored, ends }: Backlog): Promise<number> {
   );
 }
 
-/** @param isGuest A running mirror uses the share's transactional id. */
+/** @param isGuest A running mirror uses the shard's transactional id. */
 async function copy(
-  topics: readonly Mirrored[],
+  topics: readonly MirroredTopic[],
   isGuest: boolean,
-  say: (line: string) => void,
+  note: (line: string) => void,
 ): Promise<void> {
-  const [{ link, ledger }] = topics, { clock } = link.host;
-  const pairing = new Pairing(link, ledger, new FlowLog(clock, () => {}));
-  const pairs = await patiently(
-    link,
-    async () => {
-      const pairs = (await pairing.pair(topics.map(({ topic }) => topic))).map(
-        orThrow,
-      );
-      // A promotion needs every partition.
-      const [failure] = pairs.flatMap((
-        { unwritable },
-      ) => [...unwritable?.values() ?? []]);
-      if (failure !== undefined) throw failure;
-      return pairs;
-    },
-  );
-  const pace = new RateLimit(clock);
-  const options = { pace, say, stallMs: STALL_TIMEOUTS * link.timeoutMs };
-  for (
-    const [keepsOffsets, own] of Map.groupBy(pairs, ({ mark }) => mark !== null)
-  ) {
-    await copyAll(
-      link,
-      options,
-      own,
-      (link) =>
-        keepsOffsets ? new ExactSink(link, pace) : new TranslatingSink({
-          link,
-          ledger,
-          pace,
-          guest: isGuest ? "promote" : undefined,
-        }),
-    );
+  const [{ clients, store }] = topics, { clock } = clients.host;
+  const mapper = new TopicMapper(clients, store, new FlowLog(clock, () => {}));
+  const mappings = await withRetries(clients, async () => {
+    const names = topics.map(({ topic }) => topic);
+    const all = (await mapper.mapTopics(names)).map(orThrow);
+    // A promotion needs every partition.
+    for (const { unwritable = [] } of all) {
+      for (const [, error] of unwritable) throw error;
+    }
+    return all;
+  });
+  const rateLimit = new RateLimit(clock);
+  const stallMs = STALL_TIMEOUTS * clients.timeoutMs;
+  const guest = isGuest ? "promote" : undefined;
+  for (const [isExact, own] of Map.groupBy(mappings, keepsOffsets)) {
+    const sinkOf = (clients: FlowClients): Sink =>
+      isExact
+        ? new ExactSink(clients, rateLimit)
+        : new TranslatingSink({ clients, store, rateLimit, guest });
+    await copyAll(clients, { rateLimit, note, stallMs }, own, sinkOf);
   }
 }

@@ -4,10 +4,10 @@ import { asError } from "../../../client/client_error.ts";
 import { partitionsOf, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { Copier } from "../copier.ts";
-import type { Link } from "../link.ts";
+import type { FlowClients } from "../clients.ts";
 import type { RateLimit } from "../rate_limit.ts";
-import type { Pair, Sink, Track } from "../source/track.ts";
-import { isPassing, TopicStoppedError } from "../topic_errors.ts";
+import type { Sink, TopicMapping } from "../partition.ts";
+import { isRetriable, TopicStoppedError } from "../topic_errors.ts";
 import {
   backOffUntil,
   retry,
@@ -17,20 +17,20 @@ import {
 const RETRY_MS = 200;
 
 interface CopyOptions {
-  readonly pace: RateLimit;
-  readonly say: (line: string) => void;
+  readonly rateLimit: RateLimit;
+  readonly note: (line: string) => void;
   /** How long the source may send no records; without a limit if omitted. */
   readonly stallMs?: number;
 }
 
-/** Retries transient errors until they have lasted for the link's timeout. */
-export function patiently<T>(
-  { host: { clock }, timeoutMs }: Link,
+/** Retries transient errors until they have lasted for the clients' timeout. */
+export function withRetries<T>(
+  { host: { clock }, timeoutMs }: FlowClients,
   work: () => Promise<T>,
 ): Promise<T> {
   let wait: RetryWait | undefined;
   return retry(work, {
-    isRetriable: (error) => isPassing(asError(error)),
+    isRetriable: (error) => isRetriable(asError(error)),
     wait: (...failure) =>
       (wait ??= backOffUntil(
         clock,
@@ -41,35 +41,37 @@ export function patiently<T>(
 }
 
 export function copyAll(
-  parent: Link,
-  { pace, say, stallMs = Infinity }: CopyOptions,
-  pairs: readonly Pair[],
-  sinkOf: (link: Link) => Sink<Track>,
+  parent: FlowClients,
+  { rateLimit, note, stallMs = Infinity }: CopyOptions,
+  mappings: readonly TopicMapping[],
+  sinkOf: (clients: FlowClients) => Sink,
 ): Promise<void> {
   const { clock } = parent.host;
-  return patiently(parent, async () => {
-    const link = parent.another(), sink = sinkOf(link);
-    const copier = new Copier(link, sink, pace, {
-      onTrouble: (_topic, error) => {
+  return withRetries(parent, async () => {
+    const clients = parent.clone(), sink = sinkOf(clients);
+    const copier = new Copier(clients, sink, rateLimit, {
+      onTopicError: (_topic, error) => {
         throw error;
       },
-      onMissed: (topic, what) => say(`${topic}: ${what}`),
+      onMissed: (topic, what) => note(`${topic}: ${what}`),
     });
     const readSpans = () =>
       spansOf(
-        link.source,
-        pairs.flatMap(({ topic, partitionCount }) =>
+        clients.source,
+        mappings.flatMap(({ topic, partitionCount }) =>
           partitionsOf(topic, partitionCount)
         ),
         sink.isCommittedOnly ? "read_committed" : "read_uncommitted",
       );
     try {
       const spans = await readSpans();
-      await copier.add(pairs);
-      const tracks = pairs.flatMap(({ topic }) => copier.topics.get(topic)!);
+      await copier.add(mappings);
+      const partitions = mappings.flatMap(({ topic }) =>
+        copier.topics.get(topic)!
+      );
       const left = (): number =>
         sum(
-          tracks.map(({ position }, index) =>
+          partitions.map(({ position }, index) =>
             Math.max(0, spans[index].end - position)
           ),
         );

@@ -1,15 +1,15 @@
 // The last copy of everything but records and offsets, just before clients change clusters.
 
 import type { Comparison, Item } from "../compare/item.ts";
-import type { Mirrored } from "../flow_status.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import { asError } from "../../../client/client_error.ts";
 import { intervalMs } from "../flow_config.ts";
-import { mapAtOnce } from "../link.ts";
+import { mapAtOnce } from "../clients.ts";
 import {
   changeTopicSettings,
-  recipientOf,
   returnedSettings,
   settingChanges,
+  targetTopicOf,
 } from "../topic_settings.ts";
 import { copyGroupSettings } from "../group_settings.ts";
 import { copiesAccess, copiesAllAccess, copyAccess } from "../access.ts";
@@ -27,7 +27,7 @@ export interface CutoverFailure {
  */
 export async function copyAtCutover(
   direction: Comparison,
-  topics: readonly Mirrored[],
+  topics: readonly MirroredTopic[],
   items: readonly Item[],
 ): Promise<CutoverFailure[]> {
   const { flow, to, isBack, isNarrowed } = direction;
@@ -41,17 +41,17 @@ export async function copyAtCutover(
   if (intervalMs(flow.config, "sync.topic.configs") !== null) {
     await mapAtOnce(topics, async ({ original, copy, hasOriginal }) => {
       if (!hasOriginal) return;
-      const recipient = isBack ? original! : copy!;
-      if (recipient.settings.all.size === 0) return;
+      const target = isBack ? original! : copy!;
+      if (target.settings.all.size === 0) return;
       const settings = isBack
         ? returnedSettings(copy!, original!.settings)
         : original!.settings;
       const changes = settingChanges(
         flow,
         settings,
-        recipientOf(recipient, "cutover"),
+        targetTopicOf(target, "cutover"),
       );
-      await changeTopicSettings(to, recipient.name, changes).catch(noteFailure);
+      await changeTopicSettings(to, target.name, changes).catch(noteFailure);
     });
   }
   await copyGroupSettings(direction).catch((error) =>

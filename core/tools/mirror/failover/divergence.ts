@@ -9,18 +9,22 @@ import {
   batchLastOffset,
 } from "../../../platform/record/batch_header.ts";
 import { splitBatches } from "../../../client/batches/batch_views.ts";
-import { isSameSeam, type Seam, seamOf } from "../../transfer/last_batch.ts";
+import {
+  type BatchChecksum,
+  checksumOf,
+  isSameBatch,
+} from "../../transfer/last_batch.ts";
 import { fetchAt, type Place } from "../../../client/batches/fetch_batches.ts";
-import type { Mirrored } from "../flow_status.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import { type Span, spansOf } from "../../../client/topic_lookups.ts";
-import { mapAtOnce } from "../link.ts";
+import { mapAtOnce } from "../clients.ts";
 import { hasName } from "../../inventory/read_errors.ts";
 
-export async function partingOffset(
-  mirrored: Mirrored,
+export async function divergenceOffset(
+  mirrored: MirroredTopic,
   partition: number,
 ): Promise<number> {
-  const { link: { source, target }, topic, copyName } = mirrored;
+  const { clients: { source, target }, topic, copyName } = mirrored;
   const promoted = mirrored.promotedOffsets[partition] ?? 0;
   if (!mirrored.hasOriginal || promoted === 0) return 0;
   const [own] = await spansOf(source, [{ topic, partition }]);
@@ -38,35 +42,36 @@ export async function partingOffset(
 
 /** Whether the source was recreated or has lost mirrored records, so that the mirror cannot continue. */
 export async function hasDiverged(
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   spans: readonly Span[],
   positions: readonly number[],
 ): Promise<boolean> {
-  const { link: { source, target }, topic, copyName, keepsOffsets } = mirrored;
+  const { clients: { source, target }, topic, copyName, keepsOffsets } =
+    mirrored;
   const copies = keepsOffsets
     ? await spansOf(target, mirrored.copy!.partitions)
     : [];
-  const results = await mapAtOnce(
-    [...spans.entries()],
-    async ([partition, { start, end }]) => {
-      const offset = (positions[partition] ?? 0) - 1;
-      if (offset >= end) return true;
-      if (offset < Math.max(start, copies[partition]?.start ?? 0)) return false;
-      const original = await seamAt(source, { topic, partition, offset });
-      const copy = keepsOffsets
-        ? await seamAt(target, { topic: copyName, partition, offset })
-        : mirrored.map(partition)!.seam;
-      return original !== null && copy !== null && !isSameSeam(original, copy);
-    },
-  );
+  const results = await mapAtOnce(spans, async ({ start, end }, partition) => {
+    const offset = (positions[partition] ?? 0) - 1;
+    if (offset >= end) return true;
+    if (offset < Math.max(start, copies[partition]?.start ?? 0)) return false;
+    const original = await checksumAt(source, { topic, partition, offset });
+    const copy = keepsOffsets
+      ? await checksumAt(target, { topic: copyName, partition, offset })
+      : mirrored.map(partition)!.lastBatch;
+    return original !== null && copy !== null && !isSameBatch(original, copy);
+  });
   return results.includes(true);
 }
 
 /** `null` if retention or compaction has deleted the batch. */
-async function seamAt(admin: Admin, place: Place): Promise<Seam | null> {
+async function checksumAt(
+  admin: Admin,
+  place: Place,
+): Promise<BatchChecksum | null> {
   try {
     const { value } = await batchesFrom(admin, place, place.offset + 1).next();
-    return value ? seamOf(value) : null;
+    return value ? checksumOf(value) : null;
   } catch (error) {
     if (hasName(error, "OFFSET_OUT_OF_RANGE")) return null;
     throw error;
@@ -101,7 +106,7 @@ async function firstDifference(
     if (!other) return null;
     if (
       batchBaseOffset(other) > batchLastOffset(one) ||
-      isSameSeam(seamOf(one), seamOf(other))
+      isSameBatch(checksumOf(one), checksumOf(other))
     ) continue;
     return Math.min(batchBaseOffset(one), batchBaseOffset(other));
   }

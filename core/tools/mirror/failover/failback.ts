@@ -1,6 +1,10 @@
-// Failback after a failover. Records are copied back first, while clients keep using
-// the target. Then come the last records and the group offsets, and the topics swap
-// roles again.
+// Failback, which `kq mirror return` runs after a promotion:
+//
+// 1. `plan` chooses each topic's method: truncation if both clusters are kq and offsets were
+//    kept, and otherwise append.
+// 2. `copyBack` copies the new records to the source, while clients keep using the target.
+// 3. `finish` closes the target's topics, copies the last records and the group offsets, and
+//    makes the topics mirror topics again.
 
 import { FailbackByAppend } from "./failback_by_append.ts";
 import { canKeepOffsets } from "../sink/mirror_calls.ts";
@@ -11,16 +15,15 @@ import {
   differsOnlyInMetadata,
   groupKey,
 } from "../offsets/groups.ts";
-import { type Link, mapAtOnce } from "../link.ts";
-import type { Mirrored } from "../flow_status.ts";
+import { type FlowClients, mapAtOnce, tryAll } from "../clients.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import {
+  type FailbackContext,
   type FailbackMethod,
   InUse,
-  type ReturnParts,
 } from "./failback_method.ts";
 import { refresh, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
-import { throwFirst } from "../../../client/results.ts";
 import {
   ALL_GROUPS,
   type GroupOffset,
@@ -28,57 +31,59 @@ import {
 } from "../../inventory/groups.ts";
 import { withSharePositions } from "../offsets/share_positions.ts";
 
-export function isReturnable(mirrored: Mirrored): boolean {
+export function canFailBack(mirrored: MirroredTopic): boolean {
   return mirrored.allows("beginReturn") &&
-    (mirrored.promotedOffsets.length > 0 || mirrored.isSourceMarked);
+    (mirrored.promotedOffsets.length > 0 || mirrored.isReversed);
 }
 
 export class Failback {
-  readonly #link: Link;
+  readonly #clients: FlowClients;
 
   static async plan(
-    link: Link,
-    parts: ReturnParts,
-    topics: readonly Mirrored[],
+    clients: FlowClients,
+    context: FailbackContext,
+    topics: readonly MirroredTopic[],
   ): Promise<Failback> {
-    await refresh(parts.back.target, []);
-    const canCut = await canKeepOffsets(link.source);
-    const ways = await mapAtOnce<Mirrored, FailbackMethod>(
+    await refresh(context.back.target, []);
+    const canTruncate = await canKeepOffsets(clients.source);
+    const methods = await mapAtOnce(
       topics,
-      (mirrored) =>
-        (canCut && mirrored.keepsOffsets
-          ? FailbackByTruncation
-          : FailbackByAppend)
-          .plan(parts, mirrored),
+      (each): Promise<FailbackMethod> =>
+        canTruncate && each.keepsOffsets
+          ? FailbackByTruncation.plan(context, each)
+          : FailbackByAppend.plan(context, each),
     );
-    return new Failback(link, ways);
+    return new Failback(clients, methods);
   }
 
-  private constructor(link: Link, readonly ways: readonly FailbackMethod[]) {
-    this.#link = link;
+  private constructor(
+    clients: FlowClients,
+    readonly methods: readonly FailbackMethod[],
+  ) {
+    this.#clients = clients;
   }
 
   /** The groups' committed offsets for these topics, on one of the clusters. */
-  async offsets(side: "source" | "target"): Promise<GroupOffset[]> {
+  async offsets(role: "source" | "target"): Promise<GroupOffset[]> {
     const names = new Set(
-      this.ways.map(({ mirrored }) =>
-        side === "source" ? mirrored.topic : mirrored.copyName
+      this.methods.map(({ mirrored }) =>
+        role === "source" ? mirrored.topic : mirrored.copyName
       ),
     );
     // On the source, a truncation affects every group, mirrored or not.
-    const choice = side === "source" ? ALL_GROUPS : this.#link.flow.names;
-    return (await readOffsets(this.#link[side], choice)).filter(({ topic }) =>
-      names.has(topic)
-    );
+    const choice = role === "source" ? ALL_GROUPS : this.#clients.flow.names;
+    return (await readOffsets(this.#clients[role], choice)).filter((
+      { topic },
+    ) => names.has(topic));
   }
 
   /** @throws {InUse} If a group has members there. */
   async checkIdle(
-    side: "source" | "target",
+    role: "source" | "target",
     offsets: readonly GroupOffset[],
   ): Promise<void> {
-    const [group] = await activeGroups(this.#link[side], offsets);
-    if (group !== undefined) throw this.#inUse(group, side);
+    const [group] = await activeGroups(this.#clients[role], offsets);
+    if (group !== undefined) throw this.#inUse(group, role);
   }
 
   /**
@@ -86,10 +91,10 @@ export class Failback {
    * position is only approximate.
    */
   async readAgain(offsets: readonly GroupOffset[]): Promise<number[]> {
-    const { target } = this.#link;
+    const { target } = this.#clients;
     const active = await activeGroups(target, offsets);
     const byCopy = Map.groupBy(offsets, ({ topic }) => topic);
-    return await mapAtOnce(this.ways, async ({ mirrored }) => {
+    return await mapAtOnce(this.methods, async ({ mirrored }) => {
       const spans = await spansOf(target, mirrored.copy!.partitions);
       return sum(
         (byCopy.get(mirrored.copyName) ?? []).map(
@@ -111,8 +116,8 @@ export class Failback {
       await this.offsets("source"),
       ({ topic }) => topic,
     );
-    await this.#each((way) =>
-      way.copyBack(offsets.get(way.mirrored.topic) ?? [])
+    await this.#each((method) =>
+      method.copyBack(offsets.get(method.mirrored.topic) ?? [])
     );
   }
 
@@ -124,61 +129,52 @@ export class Failback {
   async finish(
     beforeOpening: () => Promise<void>,
   ): Promise<(GroupOffset & { readonly keptOffset: number })[]> {
-    await this.#each((way) => way.close());
+    await this.#each((method) => method.close());
     await this.checkIdle("target", await this.offsets("target"));
-    const ways = new Map(this.ways.map((way) => [way.mirrored.copyName, way]));
+    const methods = new Map(
+      this.methods.map((method) => [method.mirrored.copyName, method]),
+    );
     const present = new Map(
-      (await this.offsets("source")).map((
-        each,
-      ) => [groupKey(each), each]),
+      (await this.offsets("source")).map((each) => [groupKey(each), each]),
     );
     const positions = await withSharePositions(
-      this.#link.target,
+      this.#clients.target,
       await this.offsets("target"),
     );
     const translated = positions.map((each) => {
-      const way = ways.get(each.topic)!;
+      const method = methods.get(each.topic)!, { topic } = method.mirrored;
       return {
         ...each,
-        topic: way.mirrored.topic,
-        offset: way.translate(each.partition, each.offset) ?? -1,
+        topic,
+        offset: method.translate(each.partition, each.offset) ?? -1,
+        keptOffset: present.get(groupKey({ ...each, topic }))?.offset ?? -1,
       };
-    }).map((each) => ({
-      ...each,
-      keptOffset: present.get(groupKey(each))?.offset ?? -1,
-    }));
+    });
     const further = translated.filter((each) =>
       each.offset > each.keptOffset ||
       differsOnlyInMetadata(each, present.get(groupKey(each)))
     );
-    const [active] = await commitOffsets(this.#link.source, further);
+    const [active] = await commitOffsets(this.#clients.source, further);
     if (active !== undefined) throw this.#inUse(active, "source");
     await beforeOpening();
-    await this.#each((way) => way.finish());
+    await this.#each((method) => method.finish());
     return translated.filter(({ offset, keptOffset }) =>
       offset >= 0 && offset < keptOffset
     );
   }
 
-  /** Topics of one share use the same transactional id, so they run sequentially. */
-  async #each(step: (way: FailbackMethod) => Promise<void>): Promise<void> {
-    const shares = [
-      ...Map.groupBy(this.ways, ({ mirrored }) => mirrored.ledger).values(),
-    ];
-    const results = await Promise.allSettled(shares.map(async (ways) => {
-      for (const way of ways) await step(way);
-    }));
-    throwFirst(
-      results.map((each) => ({
-        error: each.status === "rejected" ? each.reason : null,
-      })),
-    );
+  /** Topics of one shard use the same transactional id, so they run sequentially. */
+  async #each(step: (method: FailbackMethod) => Promise<void>): Promise<void> {
+    const shards = Map.groupBy(this.methods, ({ mirrored }) => mirrored.store);
+    await tryAll([...shards.values()], async (methods) => {
+      for (const method of methods) await step(method);
+    });
   }
 
-  #inUse(group: string, side: "source" | "target"): InUse {
+  #inUse(group: string, role: "source" | "target"): InUse {
     return new InUse(
       `group ${group} has members at ${
-        this.#link.flow[side].alias
+        this.#clients.flow[role].alias
       }: stop them, so that nothing is read twice`,
     );
   }

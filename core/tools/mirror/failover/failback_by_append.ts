@@ -3,20 +3,25 @@
 // exactly once, and mirroring resumes after them on both sides. If clients wrote nothing, as
 // in many rehearsals, a mirror topic with the source's offsets resumes where it was promoted.
 
-import { NO_MARK } from "../sink/mirror_calls.ts";
-import type { Missing } from "../offsets/lag.ts";
-import { ensureLedger, Ledger, shareOf } from "../offsets/ledger.ts";
-import { mapAtOnce } from "../link.ts";
-import { OffsetMap, type Point, subjectOf } from "../offsets/offset_map.ts";
-import { partingOffset } from "./divergence.ts";
-import type { Mirrored } from "../flow_status.ts";
-import type { Pair } from "../source/track.ts";
+import { NOT_MIRRORED } from "../sink/mirror_calls.ts";
+import { type Missing, tailsOf } from "../offsets/lag.ts";
+import { ensureStateTopic, shardOf, StateStore } from "../state_store.ts";
+import { type FlowClients, mapAtOnce } from "../clients.ts";
+import {
+  mapIn,
+  OffsetMap,
+  type Point,
+  subjectOf,
+} from "../offsets/offset_map.ts";
+import { divergenceOffset } from "./divergence.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
+import type { TopicMapping } from "../partition.ts";
 import { TranslatingSink } from "../sink/translating_sink.ts";
 import {
+  type FailbackContext,
   type FailbackMethod,
   InUse,
-  pairBack,
-  type ReturnParts,
+  reverseMapping,
 } from "./failback_method.ts";
 import { type Span, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
@@ -24,13 +29,13 @@ import { copyAll } from "./copy_records.ts";
 import { transition } from "./transition.ts";
 
 /** The divergence point, on both sides. */
-async function partingOf(
-  mirrored: Mirrored,
+async function divergenceOf(
+  mirrored: MirroredTopic,
   partition: number,
   own: Span | undefined,
 ): Promise<Point> {
   if (mirrored.keepsOffsets) {
-    const offset = await partingOffset(mirrored, partition);
+    const offset = await divergenceOffset(mirrored, partition);
     return [offset, offset];
   }
   const map = mirrored.map(partition);
@@ -41,7 +46,7 @@ async function partingOf(
 
 /** Whether the target has nothing but the source's records, at the source's offsets. */
 function canResume(
-  { keepsOffsets, hasOriginal }: Mirrored,
+  { keepsOffsets, hasOriginal }: MirroredTopic,
   starts: readonly number[],
   copies: readonly Span[],
 ): boolean {
@@ -50,47 +55,44 @@ function canResume(
 }
 
 export class FailbackByAppend implements FailbackMethod {
-  readonly cuts = false;
-  readonly #parts: ReturnParts;
+  readonly truncates = false;
+  readonly #context: FailbackContext;
   /** The offsets from which the mirror topic's records are copied back. */
   readonly #starts: readonly number[];
   readonly #tail: readonly Missing[];
-  /** The failback's ledger, on the source. */
-  readonly #ledger: Ledger;
-  #pair: Pair | null = null;
+  /** The failback's state store, on the source. */
+  readonly #store: StateStore;
+  #mapping: TopicMapping | null = null;
   #maps: readonly OffsetMap[] = [];
 
   static async plan(
-    parts: ReturnParts,
-    mirrored: Mirrored,
+    context: FailbackContext,
+    mirrored: MirroredTopic,
   ): Promise<FailbackByAppend> {
-    const { link, original, copy, topic, ledger } = mirrored;
-    const spans = await spansOf(link.source, original?.partitions ?? []);
+    const { clients, original, copy, topic, store } = mirrored;
+    const spans = await spansOf(clients.source, original?.partitions ?? []);
     // Once records have been copied back, the source no longer shows the divergence
     // point.
-    const noted = original === null ? null : ledger.returning(topic);
-    const points = noted !== null
+    const stored = original === null ? null : store.failback(topic);
+    const points = stored !== null
       ? []
       : await mapAtOnce(copy!.partitions, ({ partition }) =>
-        partingOf(mirrored, partition, spans[partition]));
-    const { starts, tail } = noted ?? {
+        divergenceOf(mirrored, partition, spans[partition]));
+    const { starts, tail } = stored ?? {
       starts: points.map(([, offset]) => offset),
-      tail: spans.slice(0, points.length)
-        .map(({ start, end }, partition) => ({
-          topic,
-          partition,
-          offset: Math.max(start, points[partition][0]),
-          end,
-        }))
-        .filter(({ offset, end }) => offset < end),
+      tail: tailsOf(
+        topic,
+        spans.slice(0, points.length),
+        points.map(([offset]) => offset),
+      ),
     };
-    const copies = await spansOf(link.target, copy!.partitions);
+    const copies = await spansOf(clients.target, copy!.partitions);
     const counts = copies.map((
       { start, end },
       partition,
     ) => end - Math.max(start, starts[partition] ?? 0));
     return new FailbackByAppend(
-      parts,
+      context,
       mirrored,
       starts,
       tail,
@@ -100,20 +102,20 @@ export class FailbackByAppend implements FailbackMethod {
   }
 
   private constructor(
-    parts: ReturnParts,
-    readonly mirrored: Mirrored,
+    context: FailbackContext,
+    readonly mirrored: MirroredTopic,
     starts: readonly number[],
     tail: readonly Missing[],
     readonly toCopy: number,
     public keepsOffsets: boolean,
   ) {
     this.#tail = tail;
-    this.#parts = parts;
+    this.#context = context;
     this.#starts = starts;
-    this.#ledger = new Ledger(
-      parts.back.target,
-      parts.back.flow.names.ledger,
-      shareOf(mirrored.topic),
+    this.#store = new StateStore(
+      context.back.target,
+      context.back.flow.names.stateTopic,
+      shardOf(mirrored.topic),
     );
   }
 
@@ -123,27 +125,25 @@ export class FailbackByAppend implements FailbackMethod {
   }
 
   async copyBack(): Promise<void> {
-    const { back } = this.#parts;
-    await ensureLedger(back);
+    const { back } = this.#context;
+    await ensureStateTopic(back);
     await transition(this.mirrored, {
       event: "beginReturn",
       entry: { starts: this.#starts, tail: this.#tail },
     });
-    this.#pair = {
-      ...await pairBack(back, this.mirrored, NO_MARK),
+    this.#mapping = {
+      ...await reverseMapping(back, this.mirrored, NOT_MIRRORED),
       startAt: this.#starts,
     };
     await this.#copy();
   }
 
   async close(): Promise<void> {
-    const { link: { target, flow }, copy, copyName } = this.mirrored;
+    const { clients: { target, flow }, copy, copyName } = this.mirrored;
     await transition(this.mirrored, { event: "closeForReturn" });
     await this.#copy();
-    await this.#ledger.readAll();
-    this.#maps = copy!.partitions.map((place) =>
-      OffsetMap.load(this.#ledger.slots(subjectOf(place)))!
-    );
+    await this.#store.readAll();
+    this.#maps = copy!.partitions.map((place) => mapIn(this.#store, place)!);
     const spans = await spansOf(target, copy!.partitions);
     this.keepsOffsets = canResume(this.mirrored, this.#starts, spans);
     if (
@@ -168,52 +168,46 @@ export class FailbackByAppend implements FailbackMethod {
   }
 
   async finish(): Promise<void> {
-    const { source } = this.mirrored.mark;
+    const { source } = this.mirrored.mirrorState;
     if (!this.keepsOffsets) await this.#restartMaps();
     await transition(this.mirrored, {
       event: "finishReturn",
-      mark: this.keepsOffsets ? { state: "copy", source } : NO_MARK,
+      mirrorState: this.keepsOffsets ? { state: "copy", source } : NOT_MIRRORED,
     });
   }
 
   async #restartMaps(): Promise<void> {
-    const { link: { source }, topic, ledger, copy } = this.mirrored;
+    const { clients: { source }, topic, store, copy } = this.mirrored;
     if (this.#tail.length > 0) {
-      const earlier = ledger.skipped(topic, copy!.topicId).filter((
+      const earlier = store.skipped(topic, copy!.topicId).filter((
         { partition, offset },
       ) =>
         !this.#tail.some((each) =>
           each.partition === partition && each.offset === offset
         )
       );
-      await ledger.setSkipped(topic, {
+      await store.setSkipped(topic, {
         copyId: copy!.topicId,
         ranges: [...earlier, ...this.#tail],
       });
     }
     const ids = {
       clusterId: source.cluster.metadata.clusterId,
-      sourceId: this.#pair!.copyId,
+      sourceId: this.#mapping!.copyId,
       copyId: copy!.topicId,
     };
-    await ledger.write(this.#maps.flatMap((back, partition) => {
-      const subject = subjectOf({ topic, partition });
+    await store.write(this.#maps.flatMap((back, partition) => {
+      const place = { topic, partition };
       const since: Point = [back.copyEnd, back.position];
-      return OffsetMap.begin(
-        { ...ids, since },
-        since,
-        OffsetMap.load(ledger.slots(subject)),
-      ).takeChanges(subject);
+      return OffsetMap.begin({ ...ids, since }, since, mapIn(store, place))
+        .takeChanges(subjectOf(place));
     }));
   }
 
   #copy(): Promise<void> {
-    const { pace } = this.#parts;
-    return copyAll(
-      this.#parts.back,
-      this.#parts,
-      [this.#pair!],
-      (link) => new TranslatingSink({ link, pace, ledger: this.#ledger }),
-    );
+    const { back, rateLimit } = this.#context, store = this.#store;
+    const sinkOf = (clients: FlowClients) =>
+      new TranslatingSink({ clients, rateLimit, store });
+    return copyAll(back, this.#context, [this.#mapping!], sinkOf);
   }
 }

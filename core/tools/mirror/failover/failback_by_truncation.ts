@@ -1,35 +1,34 @@
 // Failback between two kq clusters, which preserves all offsets.
 //
-//   at the source                          at the target
-//   marked, and truncated at divergence    promoted
-//   a mirror of the mirror topic           closed, once nearly all is copied back
-//   without a mark                         a mirror topic again, just before
+// 1. The source topic becomes read-only, and is truncated where the two topics diverged.
+// 2. It mirrors the promoted topic, which is closed once nearly all records are copied back.
+// 3. The topic on the target becomes a mirror topic again, and then the source an ordinary topic.
 //
 // At no time may clients write to both.
 
 import {
-  askMarked,
-  type Mark,
-  markAndAsk,
-  markOf,
-  NO_MARK,
-  setMark,
+  applyMirrorState,
+  callWhenApplied,
+  type MirrorState,
+  mirrorStateOf,
+  NOT_MIRRORED,
+  setMirrorState,
   sourceText,
 } from "../sink/mirror_calls.ts";
 import { ExactSink } from "../sink/exact_sink.ts";
 import { commitOffsets } from "../offsets/groups.ts";
-import { type Missing, openTransactions } from "../offsets/lag.ts";
-import { mapAtOnce } from "../link.ts";
-import { partingOffset } from "./divergence.ts";
-import type { Mirrored } from "../flow_status.ts";
+import { type Missing, openTransactions, tailsOf } from "../offsets/lag.ts";
+import { type FlowClients, mapAtOnce } from "../clients.ts";
+import { divergenceOffset } from "./divergence.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import { isCompacted } from "../topic_settings.ts";
-import type { Pair } from "../source/track.ts";
-import { Outdated } from "../topic_errors.ts";
+import type { TopicMapping } from "../partition.ts";
+import { StaleState } from "../topic_errors.ts";
 import {
+  type FailbackContext,
   type FailbackMethod,
   InUse,
-  pairBack,
-  type ReturnParts,
+  reverseMapping,
 } from "./failback_method.ts";
 import {
   partitionsOf,
@@ -38,153 +37,142 @@ import {
 } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
-import { copyAll, patiently } from "./copy_records.ts";
+import { copyAll, withRetries } from "./copy_records.ts";
 import { transition } from "./transition.ts";
 
-/** The marks of the source topic during and after its truncation. */
-function marksOf(
-  { link, copy }: Mirrored,
-): { readonly cutting: Mark; readonly following: Mark } {
-  const source = sourceText(link.flow.target.alias, copy!);
+/** The mirror states of the source topic during and after its truncation. */
+function sourceStatesOf(
+  { clients, copy }: MirroredTopic,
+): { readonly truncating: MirrorState; readonly following: MirrorState } {
+  const source = sourceText(clients.flow.target.alias, copy!);
   return {
-    cutting: { state: "copy", source: `${source}:cut` },
+    truncating: { state: "copy", source: `${source}:cut` },
     following: { state: "copy", source },
   };
 }
 
-function isCut(mirrored: Mirrored): boolean {
+function isTruncated(mirrored: MirroredTopic): boolean {
   return mirrored.original === null ||
-    markOf(mirrored.original.settings).source ===
-      marksOf(mirrored).following.source;
+    mirrorStateOf(mirrored.original.settings).source ===
+      sourceStatesOf(mirrored).following.source;
 }
 
 /** The failback plan for one source partition. */
-interface Cut extends Span {
+interface Truncation extends Span {
   /** From this offset on, the partition's offsets and those of its groups differ from the mirror topic's. */
-  readonly parted: number;
+  readonly diverged: number;
   /** From this offset on, it is refilled from the mirror topic. */
-  readonly cut: number;
+  readonly truncateAt: number;
 }
 
-async function cutOf(
-  mirrored: Mirrored,
+async function truncationOf(
+  mirrored: MirroredTopic,
   partition: number,
   span: Span,
   copyStart: number,
-): Promise<Cut> {
-  const parted = isCut(mirrored)
+): Promise<Truncation> {
+  const diverged = isTruncated(mirrored)
     ? span.end
-    : await partingOffset(mirrored, partition);
-  if (parted === span.end) {
+    : await divergenceOffset(mirrored, partition);
+  if (diverged === span.end) {
     return {
       ...span,
-      cut: parted,
-      parted: Math.max(parted, mirrored.promotedOffsets[partition] ?? 0),
+      truncateAt: diverged,
+      diverged: Math.max(diverged, mirrored.promotedOffsets[partition] ?? 0),
     };
   }
   // On any replica, the truncated records may have compacted away earlier ones.
   const isWhole = isCompacted(mirrored.original!.settings);
   return {
     ...span,
-    parted,
-    cut: isWhole ? Math.min(parted, copyStart) : parted,
+    diverged,
+    truncateAt: isWhole ? Math.min(diverged, copyStart) : diverged,
   };
 }
 
 export class FailbackByTruncation implements FailbackMethod {
-  readonly cuts = true;
+  readonly truncates = true;
   readonly keepsOffsets = true;
   readonly tail: readonly Missing[];
-  readonly #parts: ReturnParts;
+  readonly #context: FailbackContext;
   /** One entry per source partition. */
-  readonly #plan: readonly Cut[];
-  #pair: Pair | null = null;
+  readonly #plan: readonly Truncation[];
+  #mapping: TopicMapping | null = null;
   #ends: readonly Span[] = [];
 
   static async plan(
-    parts: ReturnParts,
-    mirrored: Mirrored,
+    context: FailbackContext,
+    mirrored: MirroredTopic,
   ): Promise<FailbackByTruncation> {
-    const { link, original, copy, topic } = mirrored;
+    const { clients, original, copy, topic } = mirrored;
     if (
-      original !== null && markOf(original.settings).state !== "none" &&
-      !mirrored.isSourceMarked
+      original !== null && mirrorStateOf(original.settings).state !== "none" &&
+      !mirrored.isReversed
     ) {
       throw new InUse(
-        `${topic} at ${link.flow.source.alias} is a mirror topic of another ` +
+        `${topic} at ${clients.flow.source.alias} is a mirror topic of another ` +
           "flow: return that one first",
       );
     }
-    const spans = await spansOf(link.source, original?.partitions ?? []);
-    const copies = await spansOf(link.target, copy!.partitions);
+    const spans = await spansOf(clients.source, original?.partitions ?? []);
+    const copies = await spansOf(clients.target, copy!.partitions);
     const plan = await mapAtOnce(
-      [...spans.keys()],
-      (partition) =>
-        cutOf(
-          mirrored,
-          partition,
-          spans[partition],
-          copies[partition]?.start ?? 0,
-        ),
+      spans,
+      (span, index) =>
+        truncationOf(mirrored, index, span, copies[index]?.start ?? 0),
     );
     const counts = copies
       .map(({ start, end }, partition) =>
-        end - Math.max(start, plan[partition]?.cut ?? 0)
+        end - Math.max(start, plan[partition]?.truncateAt ?? 0)
       );
-    return new FailbackByTruncation(parts, mirrored, plan, sum(counts));
+    return new FailbackByTruncation(context, mirrored, plan, sum(counts));
   }
 
   private constructor(
-    parts: ReturnParts,
-    readonly mirrored: Mirrored,
-    plan: readonly Cut[],
+    context: FailbackContext,
+    readonly mirrored: MirroredTopic,
+    plan: readonly Truncation[],
     readonly toCopy: number,
   ) {
-    this.#parts = parts;
+    this.#context = context;
     this.#plan = plan;
-    this.tail = plan
-      .map(({ start, end, parted }, partition) => ({
-        topic: mirrored.topic,
-        partition,
-        offset: Math.max(start, parted),
-        end,
-      }))
-      .filter(({ offset, end }) => offset < end);
+    const offsets = plan.map(({ diverged }) => diverged);
+    this.tail = tailsOf(mirrored.topic, plan, offsets);
   }
 
   async copyBack(offsets: readonly GroupOffset[]): Promise<void> {
-    const { following } = marksOf(this.mirrored);
+    const { following } = sourceStatesOf(this.mirrored);
     await transition(this.mirrored, { event: "beginReturn" });
-    if (!isCut(this.mirrored)) await this.#cut(offsets);
-    this.#pair = {
-      ...await pairBack(this.#parts.back, this.mirrored, following),
-      mark: following.source,
+    if (!isTruncated(this.mirrored)) await this.#truncate(offsets);
+    this.#mapping = {
+      ...await reverseMapping(this.#context.back, this.mirrored, following),
+      mirrorSource: following.source,
     };
     await this.#copy();
   }
 
-  async #cut(offsets: readonly GroupOffset[]): Promise<void> {
-    const { link: { source, flow }, topic, original } = this.mirrored;
-    const { cutting, following } = marksOf(this.mirrored);
-    const ends = await markAndAsk(source, topic, cutting);
+  async #truncate(offsets: readonly GroupOffset[]): Promise<void> {
+    const { clients: { source, flow }, topic, original } = this.mirrored;
+    const { truncating, following } = sourceStatesOf(this.mirrored);
+    const ends = await applyMirrorState(source, topic, truncating);
     if (
       ends.some(({ endOffset }, partition) =>
         endOffset > this.#plan[partition].end
       )
     ) {
-      await setMark(source, topic, markOf(original!.settings));
+      await setMirrorState(source, topic, mirrorStateOf(original!.settings));
       throw new InUse(
         `${topic} is still written to at ${flow.source.alias}: stop those producers`,
       );
     }
     const beyond = offsets.filter(({ partition, offset }) =>
-      offset > this.#plan[partition]?.parted
+      offset > this.#plan[partition]?.diverged
     );
     const [active] = await commitOffsets(
       source,
       beyond.map((each) => ({
         ...each,
-        offset: this.#plan[each.partition].parted,
+        offset: this.#plan[each.partition].diverged,
       })),
     );
     if (active !== undefined) {
@@ -192,34 +180,34 @@ export class FailbackByTruncation implements FailbackMethod {
         `group ${active} has members at ${flow.source.alias}: stop them`,
       );
     }
-    await askMarked(
+    await callWhenApplied(
       source,
       "cut",
-      this.#plan.map(({ cut }, partition) => ({
+      this.#plan.map(({ truncateAt }, partition) => ({
         topic,
         partition,
-        mark: cutting,
-        offset: cut,
+        mirrorState: truncating,
+        offset: truncateAt,
       })),
     );
-    await markAndAsk(source, topic, following);
+    await applyMirrorState(source, topic, following);
   }
 
   async close(): Promise<void> {
     await transition(this.mirrored, { event: "closeForReturn" });
-    const { link, copyName, mark } = this.mirrored;
-    if (mark.state !== "copy") {
-      await patiently(link, async () => {
+    const { clients, copyName, mirrorState } = this.mirrored;
+    if (mirrorState.state !== "copy") {
+      await withRetries(clients, async () => {
         if (await openTransactions(this.mirrored) === 0) return;
-        throw new Outdated(
-          `a transaction is open in ${copyName} at ${link.flow.target.alias}, which takes no more records: let it end`,
+        throw new StaleState(
+          `a transaction is open in ${copyName} at ${clients.flow.target.alias}, which takes no more records: let it end`,
         );
       });
     }
     await this.#copy();
     this.#ends = await spansOf(
-      this.#parts.back.target,
-      partitionsOf(this.mirrored.topic, this.#pair!.partitionCount),
+      this.#context.back.target,
+      partitionsOf(this.mirrored.topic, this.#mapping!.partitionCount),
     );
   }
 
@@ -228,24 +216,21 @@ export class FailbackByTruncation implements FailbackMethod {
   }
 
   async finish(): Promise<void> {
-    const { link: { flow }, topic } = this.mirrored;
+    const { clients: { flow }, topic } = this.mirrored;
     const source = sourceText(flow.source.alias, {
       name: topic,
-      topicId: this.#pair!.copyId,
+      topicId: this.#mapping!.copyId,
     });
     await transition(this.mirrored, {
       event: "finishReturn",
-      mark: { state: "copy", source },
+      mirrorState: { state: "copy", source },
     });
-    await markAndAsk(this.#parts.back.target, topic, NO_MARK);
+    await applyMirrorState(this.#context.back.target, topic, NOT_MIRRORED);
   }
 
   #copy(): Promise<void> {
-    return copyAll(
-      this.#parts.back,
-      this.#parts,
-      [this.#pair!],
-      (link) => new ExactSink(link, this.#parts.pace),
-    );
+    const { back, rateLimit } = this.#context;
+    const sinkOf = (clients: FlowClients) => new ExactSink(clients, rateLimit);
+    return copyAll(back, this.#context, [this.#mapping!], sinkOf);
   }
 }

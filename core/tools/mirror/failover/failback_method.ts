@@ -1,15 +1,15 @@
 // What the two failback methods have in common.
 
-import type { Mark } from "../sink/mirror_calls.ts";
+import type { MirrorState } from "../sink/mirror_calls.ts";
 import { intervalMs } from "../flow_config.ts";
 import type { Missing } from "../offsets/lag.ts";
-import type { Link } from "../link.ts";
+import type { FlowClients } from "../clients.ts";
 import type { RateLimit } from "../rate_limit.ts";
-import { copyReplicas, newCopy, stageOf, syncSettings } from "../described.ts";
-import type { Mirrored } from "../flow_status.ts";
+import { copyReplicas, newCopy, stageOf, syncSettings } from "../topic_sync.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import { maxBatchBytes, returnedSettings } from "../topic_settings.ts";
-import type { Pair } from "../source/track.ts";
-import { Outdated } from "../topic_errors.ts";
+import type { TopicMapping } from "../partition.ts";
+import { StaleState } from "../topic_errors.ts";
 import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
 import { throwFirst } from "../../../client/results.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
@@ -17,15 +17,15 @@ import { NO_SETTINGS } from "../../inventory/settings.ts";
 import { orThrow } from "../../inventory/read_errors.ts";
 import { describe } from "../../inventory/topics.ts";
 import { createInternalTopics } from "../../../client/admin/internal_topics.ts";
-import { patiently } from "./copy_records.ts";
+import { withRetries } from "./copy_records.ts";
 
 /** One topic's failback; each step can be repeated. */
 export interface FailbackMethod {
-  readonly mirrored: Mirrored;
+  readonly mirrored: MirroredTopic;
   /** Records of the source that were never mirrored. */
   readonly tail: readonly Missing[];
   /** Whether the tail is dropped. Otherwise it stays, and groups that continued in the mirror topic skip it. */
-  readonly cuts: boolean;
+  readonly truncates: boolean;
   /** Whether both clusters have the same offsets afterwards. */
   readonly keepsOffsets: boolean;
   /** The number of records to copy back. */
@@ -40,11 +40,11 @@ export interface FailbackMethod {
   finish(): Promise<void>;
 }
 
-export interface ReturnParts {
+export interface FailbackContext {
   /** From the target to the source. */
-  readonly back: Link;
-  readonly pace: RateLimit;
-  readonly say: (line: string) => void;
+  readonly back: FlowClients;
+  readonly rateLimit: RateLimit;
+  readonly note: (line: string) => void;
 }
 
 /** Active clients block the operation. */
@@ -52,45 +52,35 @@ export class InUse extends Error {}
 
 /**
  * Ensures that the source has a topic with the mirror topic's partitions and settings.
- * @param mark The mark for a new topic.
+ * @param mirrorState For a topic that has to be created.
  */
-export async function pairBack(
-  back: Link,
-  { topic, copy, original }: Mirrored,
-  mark: Mark,
-): Promise<Pair> {
+export async function reverseMapping(
+  back: FlowClients,
+  { topic, copy, original }: MirroredTopic,
+  mirrorState: MirrorState,
+): Promise<TopicMapping> {
   const home = back.target, partitionCount = copy!.partitions.length;
   if (original === null) {
     const replicationFactor = await copyReplicas(back, topic, copy!);
-    throwFirst(
-      await createInternalTopics(home, [
-        newCopy(
-          back,
-          { name: topic, replicationFactor },
-          copy!,
-          NO_SETTINGS,
-          mark,
-        ),
-      ]),
-    );
+    const newTopic = { name: topic, replicationFactor };
+    const wanted = newCopy(back, newTopic, copy!, NO_SETTINGS, mirrorState);
+    throwFirst(await createInternalTopics(home, [wanted]));
   } else if (original.partitions.length < partitionCount) {
     throwFirst(await home.createPartitions([{ name: topic, partitionCount }]));
   }
-  const made = await patiently(back, async () => {
+  const made = await withRetries(back, async () => {
     await refresh(home, [topic]);
     if ((knownTopic(home, topic)?.partitions.length ?? 0) < partitionCount) {
-      throw new Outdated(`${topic} is not created yet`);
+      throw new StaleState(`${topic} is not created yet`);
     }
     return orThrow((await describe(home, [topic]))[0])!;
   });
-  if (
-    original === null ||
-    intervalMs(back.flow.config, "sync.topic.configs") !== null
-  ) {
-    const settings = original === null
+  const isNew = original === null;
+  if (isNew || intervalMs(back.flow.config, "sync.topic.configs") !== null) {
+    const settings = isNew
       ? copy!.settings
       : returnedSettings(copy!, made.settings);
-    await syncSettings(back, settings, made, stageOf(mark), original === null);
+    await syncSettings(back, settings, made, stageOf(mirrorState), isNew);
   }
   return {
     topic: copy!.name,
@@ -98,7 +88,7 @@ export async function pairBack(
     partitionCount,
     copy: topic,
     copyId: made.topicId,
-    mark: null,
+    mirrorSource: null,
     maxBatchBytes: maxBatchBytes(made.settings),
     isNew: true,
   };

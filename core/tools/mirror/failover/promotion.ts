@@ -1,9 +1,15 @@
-// Failover: mirror topics stop following their source and become writable by clients.
+// Failover, which `kq mirror promote` runs: mirror topics stop following their source, and
+// become writable by clients.
 //
-//   caught up ─► closed ─► end offsets recorded ─► open transactions aborted ─► promoted
+// 1. `costs` finds the records that would be lost or read again, for the user to confirm.
+// 2. `catchUp` copies the remaining records and group offsets, if the source responds.
+// 3. `run` closes the topics, so that no mirror can write to them, and commits the groups'
+//    offsets on the target. Then it records the end offsets for a failback, aborts the
+//    transactions that the source left open, and opens the topics to clients.
 //
-// Each step is recorded on the target, so an interrupted promotion is completed by
-// running it again. The source is only read, and need not be reachable.
+// Each step is recorded on the target (`transition.ts`), so running it again completes an
+// interrupted promotion. The source is only read, and need not be reachable. Nothing stops the
+// source's producers. A running mirror sees the new state, and leaves the topics alone.
 
 import { recordsOfTopic } from "../../../client/batches/fetch_batches.ts";
 import { intervalMs } from "../flow_config.ts";
@@ -14,9 +20,9 @@ import {
   groupKey,
 } from "../offsets/groups.ts";
 import { openTransactions } from "../offsets/lag.ts";
-import { type Link, mapAtOnce } from "../link.ts";
+import { type FlowClients, mapAtOnce } from "../clients.ts";
 import { decodeCheckpoint } from "../offsets/mm2_records.ts";
-import type { Mirrored } from "../flow_status.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import { knownTopic, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { type GroupOffset, readOffsets } from "../../inventory/groups.ts";
@@ -30,7 +36,7 @@ import { reportError } from "../../../client/unexpected_errors.ts";
 
 /** The cost of a failover for one topic. */
 export interface Cost {
-  readonly mirrored: Mirrored;
+  readonly mirrored: MirroredTopic;
   /** Records that consumers will not get. */
   readonly lost: number;
   /** Records that the promotion copies first. */
@@ -44,7 +50,7 @@ export interface Cost {
 }
 
 /** A group's position in a mirror topic; `isFinal` if it has certainly read no further. */
-type GroupPlace = GroupOffset & {
+type GroupPosition = GroupOffset & {
   readonly isFinal: boolean;
   /** Whether it replaces this higher offset on the target. */
   readonly rewinds?: (targetOffset: number) => boolean;
@@ -53,24 +59,24 @@ type GroupPlace = GroupOffset & {
 };
 
 export class Promotion {
-  readonly #link: Link;
-  readonly #topics: readonly Mirrored[];
+  readonly #clients: FlowClients;
+  readonly #topics: readonly MirroredTopic[];
 
   /** @param topics Mirror topics that are not promoted yet. */
   constructor(
-    link: Link,
-    topics: readonly Mirrored[],
+    clients: FlowClients,
+    topics: readonly MirroredTopic[],
     /** Why the source is not contacted, or no longer: it may be partly available. */
     public sourceError: Error | null,
   ) {
-    this.#link = link;
+    this.#clients = clients;
     this.#topics = topics;
   }
 
   /** When a mirror last reached the source; the oldest such time among the topics. */
-  get heardMs(): number | null {
-    const times = this.#topics.flatMap(({ ledger, topic }) =>
-      ledger.seen(topic)?.timeMs ?? []
+  get lastSeenMs(): number | null {
+    const times = this.#topics.flatMap(({ store, topic }) =>
+      store.seen(topic)?.timeMs ?? []
     );
     return times.length === 0 ? null : Math.min(...times);
   }
@@ -78,51 +84,44 @@ export class Promotion {
   /** Without the source, `lost` is based on a mirror's last observation. */
   async costs(mayCatchUp: boolean): Promise<Cost[]> {
     const backlogs = await this.#backlogs();
-    const places = Map.groupBy(
-      (await this.#groupPlaces()).all,
-      ({ topic }) => topic,
-    );
-    return await mapAtOnce(
-      [...this.#topics.entries()],
-      async ([index, mirrored]) => {
-        const spans = await spansOf(
-          this.#link.target,
-          mirrored.copy!.partitions,
+    const { all } = await this.#groupPositions();
+    const byTopic = Map.groupBy(all, ({ topic }) => topic);
+    return await mapAtOnce(this.#topics, async (mirrored, index) => {
+      const { clients, copy, copyName } = mirrored;
+      const spans = await spansOf(clients.target, copy!.partitions);
+      const positions = byTopic.get(copyName) ?? [];
+      const backlog = backlogs[index];
+      const missing = backlog?.recordCount ?? await lastSeenMissing(mirrored);
+      const catchesUp = mayCatchUp && backlog?.canCopy === true;
+      const toCopy = catchesUp ? missing : 0;
+      const readAgain = new Map<string, number>();
+      for (
+        const { group, partition, offset, isFinal, behind = 0 } of positions
+      ) {
+        const end = mirrored.map(partition)?.copyEnd ??
+          spans[partition]?.end ?? 0;
+        readAgain.set(
+          group,
+          (readAgain.get(group) ?? 0) + behind +
+            (isFinal ? 0 : Math.max(0, end - offset)),
         );
-        const backlog = backlogs[index];
-        const missing = backlog?.recordCount ?? await lastSeenMissing(mirrored);
-        const catchesUp = mayCatchUp && backlog?.canCopy === true;
-        const toCopy = catchesUp ? missing : 0;
-        const readAgain = new Map<string, number>();
-        for (
-          const { group, partition, offset, isFinal, behind = 0 }
-            of places.get(mirrored.copyName) ?? []
-        ) {
-          const end = mirrored.map(partition)?.copyEnd ??
-            spans[partition]?.end ?? 0;
-          readAgain.set(
-            group,
-            (readAgain.get(group) ?? 0) + behind +
-              (isFinal ? 0 : Math.max(0, end - offset)),
-          );
-        }
-        // A group that still consumes on the source may also read the records that are yet to be copied.
-        const unsettled = (places.get(mirrored.copyName) ?? []).filter((
-          { isFinal, behind },
-        ) => !isFinal || behind !== undefined);
-        for (const group of new Set(unsettled.map(({ group }) => group))) {
-          readAgain.set(group, readAgain.get(group)! + toCopy);
-        }
-        return {
-          mirrored,
-          lost: missing - toCopy,
-          toCopy,
-          catchesUp,
-          readAgain,
-          aborted: await openTransactions(mirrored),
-        };
-      },
-    );
+      }
+      // A group that still consumes on the source may also read the records that are yet to be copied.
+      const unsettled = positions.filter(({ isFinal, behind }) =>
+        !isFinal || behind !== undefined
+      );
+      for (const group of new Set(unsettled.map(({ group }) => group))) {
+        readAgain.set(group, readAgain.get(group)! + toCopy);
+      }
+      return {
+        mirrored,
+        lost: missing - toCopy,
+        toCopy,
+        catchesUp,
+        readAgain,
+        aborted: await openTransactions(mirrored),
+      };
+    });
   }
 
   /**
@@ -131,19 +130,19 @@ export class Promotion {
    * @throws If that fails, unless a part of the source was already down. No topic is closed yet.
    */
   async catchUp(
-    topics: readonly Mirrored[],
-    say: (line: string) => void,
+    topics: readonly MirroredTopic[],
+    note: (line: string) => void,
   ): Promise<void> {
     if (topics.length === 0) return;
     const isPlanned = this.sourceError === null;
     try {
-      await catchUp(await mapAtOnce(topics, backlogOf), say);
+      await catchUp(await mapAtOnce(topics, backlogOf), note);
     } catch (error) {
       if (isPlanned) throw error;
-      say(asError(error).message);
+      note(asError(error).message);
     }
     if (!isPlanned) return;
-    await commitOffsets(this.#link.target, (await this.#groupPlaces()).moved);
+    await this.#commitGroupOffsets();
     if (this.sourceError !== null) throw this.sourceError;
   }
 
@@ -159,36 +158,28 @@ export class Promotion {
    * @returns The groups that already consume on the target, and so keep their offsets.
    */
   async run(beforeOpening: () => Promise<void>): Promise<Set<string>> {
-    const { target } = this.#link;
-    const shares = [...Map.groupBy(this.#topics, ({ ledger }) => ledger)];
-    await mapAtOnce(
-      this.#topics,
-      (each) => transition(each, { event: "close" }),
-    );
-    await mapAtOnce(shares, async ([ledger, own]) => {
-      const translated = own.filter(({ keepsOffsets }) => !keepsOffsets).map((
-        { topic },
-      ) => topic);
+    const { target } = this.#clients;
+    const shards = [...Map.groupBy(this.#topics, ({ store }) => store)];
+    await this.#transition("close");
+    // Brokers do not know that a topic with translated offsets is closed.
+    await mapAtOnce(shards, async ([store, own]) => {
+      const translated = own.flatMap((each) =>
+        each.keepsOffsets ? [] : each.topic
+      );
       if (translated.length > 0) {
-        await fenceWriters(this.#link, ledger, translated);
+        await fenceWriters(this.#clients, store, translated);
       }
     });
-    const active = await commitOffsets(
-      target,
-      (await this.#groupPlaces()).moved,
-    );
+    const active = await this.#commitGroupOffsets();
     await beforeOpening();
-    await mapAtOnce(
-      this.#topics,
-      (each) => transition(each, { event: "promote" }),
-    );
+    await this.#transition("promote");
     // If this fails, the topics are still promoted, and the next mirror records that.
-    if (knownTopic(target, this.#link.flow.names.ledger) !== null) {
+    if (knownTopic(target, this.#clients.flow.names.stateTopic) !== null) {
       await Promise.all(
-        shares.map(([ledger, own]) =>
-          ledger.notePromoted(own.map(({ topic }) => topic)).catch((error) =>
+        shards.map(([store, own]) =>
+          store.notePromoted(own.map(({ topic }) => topic)).catch((error) =>
             reportError(
-              this.#link.host,
+              this.#clients.host,
               `cannot record the promotion, which the next mirror will do: ${error.message}`,
             )
           )
@@ -198,9 +189,20 @@ export class Promotion {
     return active;
   }
 
-  async #askSource<T>(ask: () => Promise<T>): Promise<T | null> {
+  async #transition(event: "close" | "promote"): Promise<void> {
+    await mapAtOnce(this.#topics, (each) => transition(each, { event }));
+  }
+
+  /** @returns The groups that have members on the target. */
+  async #commitGroupOffsets(): Promise<Set<string>> {
+    const { moved } = await this.#groupPositions();
+    return await commitOffsets(this.#clients.target, moved);
+  }
+
+  /** `null` once the source has failed, so that a failover waits for it only once. */
+  async #fromSource<T>(read: () => Promise<T>): Promise<T | null> {
     if (this.sourceError !== null) return null;
-    return await ask().catch((error) => {
+    return await read().catch((error) => {
       this.sourceError = error;
       return null;
     });
@@ -211,57 +213,57 @@ export class Promotion {
     return mapAtOnce(
       this.#topics,
       async (each) =>
-        each.original && await this.#askSource(() => backlogOf(each)),
+        each.original && await this.#fromSource(() => backlogOf(each)),
     );
   }
 
   /** The furthest of the positions on the target, in the checkpoints and on the source, unless the group was rewound. */
-  async #groupPlaces() {
-    const { target, flow: { names } } = this.#link;
+  async #groupPositions() {
+    const { target, flow: { names } } = this.#clients;
     const copies = new Set(this.#topics.map(({ copyName }) => copyName));
-    const isMeant = ({ topic, group }: GroupOffset) =>
+    const isSelected = ({ topic, group }: GroupOffset) =>
       copies.has(topic) && names.choosesGroup(group);
-    const present = (await readOffsets(target, names)).filter(
-      isMeant,
-    );
-    const places = new Map<string, GroupPlace>(
+    const present = (await readOffsets(target, names)).filter(isSelected);
+    const positions = new Map<string, GroupPosition>(
       present.map((each) => [groupKey(each), { ...each, isFinal: false }]),
     );
-    const moved = new Map<string, GroupPlace>();
+    const moved = new Map<string, GroupPosition>();
     // Offsets that the mirror has committed are newer than its checkpoints.
     const isSynced =
-      intervalMs(this.#link.flow.config, "sync.group.offsets") !== null;
-    const noted = [...await this.#checkpoints()].filter((each) =>
-      !isSynced || !places.has(groupKey(each))
+      intervalMs(this.#clients.flow.config, "sync.group.offsets") !== null;
+    const checkpoints = [...await this.#checkpoints()].filter((each) =>
+      !isSynced || !positions.has(groupKey(each))
     );
-    const asked = await this.#askSource(() => this.#placesBySource()) ?? [];
-    const reported = new Map([...noted, ...asked].map((
+    const onSource = await this.#fromSource(() => this.#positionsOnSource()) ??
+      [];
+    const reported = new Map([...checkpoints, ...onSource].map((
       each,
     ) => [groupKey(each), each]));
-    const active = await activeGroups(target, asked);
+    const active = await activeGroups(target, onSource);
     // The metadata of a checkpoint may be older than the target's.
-    const current = new Set(asked);
-    for (const [key, place] of reported) {
-      if (!isMeant(place)) continue;
-      const offset = places.get(key)?.offset ?? -1;
-      const moves = place.offset > offset ||
-        (current.has(place) && differsOnlyInMetadata(place, places.get(key))) ||
-        (place.offset < offset && place.rewinds?.(offset) === true);
-      if (moves) moved.set(key, place);
-      places.set(key, {
-        ...place,
-        offset: moves ? place.offset : offset,
-        behind: active.has(place.group)
-          ? Math.max(0, place.offset - Math.max(0, offset))
+    const current = new Set(onSource);
+    for (const [key, position] of reported) {
+      if (!isSelected(position)) continue;
+      const offset = positions.get(key)?.offset ?? -1;
+      const moves = position.offset > offset ||
+        (current.has(position) &&
+          differsOnlyInMetadata(position, positions.get(key))) ||
+        (position.offset < offset && position.rewinds?.(offset) === true);
+      if (moves) moved.set(key, position);
+      positions.set(key, {
+        ...position,
+        offset: moves ? position.offset : offset,
+        behind: active.has(position.group)
+          ? Math.max(0, position.offset - Math.max(0, offset))
           : undefined,
       });
     }
-    return { all: [...places.values()], moved: [...moved.values()] };
+    return { all: [...positions.values()], moved: [...moved.values()] };
   }
 
-  async #checkpoints(): Promise<Iterable<GroupPlace>> {
-    const { target, flow: { names } } = this.#link;
-    const last = new Map<string, GroupPlace>();
+  async #checkpoints(): Promise<Iterable<GroupPosition>> {
+    const { target, flow: { names } } = this.#clients;
+    const last = new Map<string, GroupPosition>();
     for await (
       const { key, value } of recordsOfTopic(target, names.checkpoints)
     ) {
@@ -276,8 +278,8 @@ export class Promotion {
     return last.values();
   }
 
-  async #placesBySource(): Promise<GroupPlace[]> {
-    const { source, flow: { names } } = this.#link;
+  async #positionsOnSource(): Promise<GroupPosition[]> {
+    const { source, flow: { names } } = this.#clients;
     const topics = this.#topics.filter((each) => each.hasOriginal);
     if (topics.length === 0) return [];
     const offsets = await withSharePositions(
@@ -299,7 +301,7 @@ export class Promotion {
           topic: mirrored.copyName,
           offset: found.offset,
           rewinds: (targetOffset: number) =>
-            isRewound(mirrored.ledger, each, targetOffset),
+            isRewound(mirrored.store, each, targetOffset),
           isFinal: found.isExact && !active.has(each.group) &&
             // A share group may have acknowledged records after its start offset.
             (!each.isShare ||
@@ -311,9 +313,9 @@ export class Promotion {
   }
 }
 
-async function lastSeenMissing(mirrored: Mirrored): Promise<number> {
+async function lastSeenMissing(mirrored: MirroredTopic): Promise<number> {
   const [, ends = []] =
-    mirrored.ledger.seen(mirrored.topic)?.ends.find(([topic]) =>
+    mirrored.store.seen(mirrored.topic)?.ends.find(([topic]) =>
       topic === mirrored.topic
     ) ??
       [];

@@ -1,20 +1,23 @@
 // Stores the state changes of a failover and a failback on the target. Each can be repeated.
+//
+// If offsets are kept, the state is in the topic's `mirror.*` settings, and the brokers enforce
+// it. If they are translated, it is an entry in the state store, which only mirrors obey.
 
 import { assert } from "../../../platform/base/assert.ts";
-import type { Mirrored } from "../flow_status.ts";
-import type { Returning } from "../offsets/ledger.ts";
-import { type Mark, markAndAsk } from "../sink/mirror_calls.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
+import type { FailbackState } from "../state_store.ts";
+import { applyMirrorState, type MirrorState } from "../sink/mirror_calls.ts";
 import { nextState } from "../topic_state.ts";
 
 type Change =
   | { readonly event: "close" | "resume" | "promote" | "closeForReturn" }
-  /** Only a failback by append has a ledger entry. */
-  | { readonly event: "beginReturn"; readonly entry?: Returning }
-  /** `NO_MARK` makes the mirror translate offsets. */
-  | { readonly event: "finishReturn"; readonly mark: Mark };
+  /** Only a failback by append has an entry in the state store. */
+  | { readonly event: "beginReturn"; readonly entry?: FailbackState }
+  /** `NOT_MIRRORED` makes the mirror translate offsets. */
+  | { readonly event: "finishReturn"; readonly mirrorState: MirrorState };
 
 export async function transition(
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   change: Change,
 ): Promise<void> {
   const next = nextState(mirrored.state, change.event);
@@ -22,53 +25,54 @@ export async function transition(
     next !== null,
     `A topic in the state ${mirrored.state} allows ${change.event}`,
   );
-  await store(mirrored, change);
+  await persist(mirrored, change);
   mirrored.state = next;
 }
 
-async function store(mirrored: Mirrored, change: Change): Promise<void> {
-  const { link, ledger, topic, copy, copyName, mark, keepsOffsets } = mirrored;
-  const setMark = async (next: Mark, action?: "abort"): Promise<void> => {
-    await markAndAsk(link.target, copyName, next, action);
-    mirrored.mark = next;
+async function persist(mirrored: MirroredTopic, change: Change): Promise<void> {
+  const { clients, store, topic, copy, copyName, mirrorState, keepsOffsets } =
+    mirrored;
+  const apply = async (next: MirrorState, action?: "abort"): Promise<void> => {
+    await applyMirrorState(clients.target, copyName, next, action);
+    mirrored.mirrorState = next;
   };
   switch (change.event) {
     case "close":
-      if (mirrored.state === "mirroring") await ledger.clearPromotion(topic);
+      if (mirrored.state === "mirroring") await store.clearPromotion(topic);
       return await (keepsOffsets
-        ? setMark({ ...mark, state: "closed" })
-        : ledger.setPromotedOffsets(topic, []));
+        ? apply({ ...mirrorState, state: "closed" })
+        : store.setPromotedOffsets(topic, []));
     case "resume":
       return await (keepsOffsets
-        ? setMark({ ...mark, state: "copy" })
-        : ledger.setPromotedOffsets(topic, null));
+        ? apply({ ...mirrorState, state: "copy" })
+        : store.setPromotedOffsets(topic, null));
     case "promote": {
       if (!keepsOffsets) {
-        return await ledger.setPromotedOffsets(
+        return await store.setPromotedOffsets(
           topic,
           copy!.partitions.map(({ partition }) =>
             mirrored.map(partition)?.copyEnd ?? 0
           ),
         );
       }
-      await setMark(
-        { ...mark, promotedOffsets: await mirrored.positions() },
+      await apply(
+        { ...mirrorState, promotedOffsets: await mirrored.positions() },
         "abort",
       );
-      return await setMark({ ...mirrored.mark, state: "promoted" });
+      return await apply({ ...mirrored.mirrorState, state: "promoted" });
     }
     case "beginReturn":
       if (change.entry !== undefined) {
-        await ledger.setReturning(topic, change.entry);
+        await store.setFailback(topic, change.entry);
       }
       return;
     case "closeForReturn":
-      if (keepsOffsets && mark.state !== "copy") {
-        await setMark({ ...mark, state: "closed" });
+      if (keepsOffsets && mirrorState.state !== "copy") {
+        await apply({ ...mirrorState, state: "closed" });
       }
       return;
     case "finishReturn":
-      if (keepsOffsets) await setMark(change.mark);
-      return await ledger.clearPromotion(topic);
+      if (keepsOffsets) await apply(change.mirrorState);
+      return await store.clearPromotion(topic);
   }
 }

@@ -2,10 +2,11 @@
 
 import type { Admin } from "../../../client/admin.ts";
 import { ConfigResourceType } from "../../../client/admin/types.ts";
-import type { Mirrored } from "../flow_status.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
 import type { Flow } from "../flows.ts";
-import type { Link } from "../link.ts";
+import type { FlowClients } from "../clients.ts";
 import { canKeepOffsets } from "../sink/mirror_calls.ts";
+import { replicaCountOf } from "../topic_sync.ts";
 import type { FailbackMethod } from "./failback_method.ts";
 
 const NAMES_MAX = 10;
@@ -14,7 +15,7 @@ const STORED_OFFSETS =
 
 /** One line about some topics, or no line if there are none. */
 function warn(
-  topics: readonly Mirrored[],
+  topics: readonly MirroredTopic[],
   text: string,
   level: "warning" | "note" = "warning",
 ): string[] {
@@ -45,8 +46,8 @@ async function defaultReplicationFactor(admin: Admin): Promise<number> {
 
 /** For a planned promotion of these topics. The remedies need the source. */
 export async function promotionWarnings(
-  { flow, target }: Link,
-  topics: readonly Mirrored[],
+  { flow, target }: FlowClients,
+  topics: readonly MirroredTopic[],
 ): Promise<string[]> {
   const { alias } = flow.target;
   const translated = topics.filter(({ keepsOffsets }) => !keepsOffsets);
@@ -63,9 +64,7 @@ export async function promotionWarnings(
       hasRemedy ? "warning" : "note",
     ),
     ...warn(
-      topics.filter(({ copy }) =>
-        copy!.partitions[0].replicas.length < replicaCount
-      ),
+      topics.filter(({ copy }) => replicaCountOf(copy!) < replicaCount),
       `fewer replicas than the default of ${replicaCount} on ${alias}; raise the replication factor with kq topic alter, and then check min.insync.replicas`,
     ),
   ];

@@ -6,10 +6,10 @@ import { alterGroupOffsets } from "../../../client/admin/group_offsets.ts";
 import { alterShareGroupOffsets } from "../../../client/admin/share_offsets.ts";
 import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
 import { apiKeys } from "../../../platform/wire/kafka/api_keys.ts";
-import { type Link, mapAtOnce } from "../link.ts";
+import { type FlowClients, mapAtOnce } from "../clients.ts";
 import { type Checkpoint, encodeCheckpoint } from "./mm2_records.ts";
 import { emit } from "../sink/producing.ts";
-import type { Track } from "../source/track.ts";
+import type { MirroredPartition } from "../partition.ts";
 import { throwFirst } from "../../../client/results.ts";
 import {
   type GroupOffset,
@@ -18,7 +18,7 @@ import {
 } from "../../inventory/groups.ts";
 import { explained } from "../topic_errors.ts";
 import { isRewound, syncedEntries } from "./synced_offsets.ts";
-import type { Ledger } from "./ledger.ts";
+import type { StateStore } from "../state_store.ts";
 import { hasName } from "../../inventory/read_errors.ts";
 
 /** The group coordinator's errors for a non-member's commit while the group has members. */
@@ -44,6 +44,16 @@ export function differsOnlyInMetadata(
     wanted.metadata !== present.metadata;
 }
 
+/** Whether a broker that responds is too old for an API. */
+export async function lacksApi(
+  admin: Admin,
+  api: keyof typeof apiKeys,
+): Promise<boolean> {
+  return (await admin.apiVersions()).some(({ error, apis }) =>
+    error === null && !apis.some(({ key }) => key === apiKeys[api])
+  );
+}
+
 export async function hasShareGroups(admin: Admin): Promise<boolean> {
   return (await admin.apiVersions()).some(({ apis }) =>
     apis.some(({ key }) => key === apiKeys.AlterShareGroupOffsets)
@@ -63,11 +73,9 @@ async function supportedBy<T extends Pick<GroupOffset, "isShare">>(
 
 /** The warning for a source whose groups cannot all be listed; otherwise `null`. */
 export async function unlistedGroups(
-  { source, flow }: Link,
+  { source, flow }: FlowClients,
 ): Promise<string | null> {
-  const isOld = (await source.apiVersions()).some(({ error, apis }) =>
-    error === null && !apis.some(({ key }) => key === apiKeys.CreateTopics)
-  );
+  const isOld = await lacksApi(source, "CreateTopics");
   if (!isOld || flow.names.namedGroups.length === flow.config.groups.length) {
     return null;
   }
@@ -143,25 +151,25 @@ interface Change extends Checkpoint {
   readonly done: () => void;
 }
 
-interface Handed extends Checkpoint {
+interface Synced extends Checkpoint {
   readonly atMs: number;
 }
 
 /** Follows the source's groups, for one of the two ways to sync their offsets. */
 export class GroupFollower {
-  readonly #link: Link;
-  readonly #handed = new WeakMap<Track, Map<string, Handed>>();
+  readonly #clients: FlowClients;
+  readonly #synced = new WeakMap<MirroredPartition, Map<string, Synced>>();
 
-  constructor(link: Link) {
-    this.#link = link;
+  constructor(clients: FlowClients) {
+    this.#clients = clients;
   }
 
   /** A group that has advanced on the target is not rewound, unless it was rewound on the source. */
   commit(
-    topics: ReadonlyMap<string, readonly Track[]>,
-    ledgerOf: (topic: string) => Ledger | undefined,
+    topics: ReadonlyMap<string, readonly MirroredPartition[]>,
+    storeOf: (topic: string) => StateStore | undefined,
   ): Promise<void> {
-    const { target } = this.#link;
+    const { target } = this.#clients;
     return this.#follow(topics, async (all, isDeleted) => {
       const changes = await supportedBy(target, all);
       const { offsets, failed } = await offsetsOf(
@@ -178,13 +186,13 @@ export class GroupFollower {
       );
       const due = known.filter((change) => {
         const { sourceTopic: topic, upstream, downstream } = change;
-        const ledger = ledgerOf(topic);
+        const store = storeOf(topic);
         const offset = present.get(groupKey(change)) ?? -1;
         // Setting a share group's start offset discards its acknowledgements after that offset.
         if (change.isShare && offset === downstream) return false;
         return offset <= downstream ||
-          (ledger !== undefined &&
-            isRewound(ledger, { ...change, topic, offset: upstream }, offset));
+          (store !== undefined &&
+            isRewound(store, { ...change, topic, offset: upstream }, offset));
       });
       const active = await commitOffsets(
         target,
@@ -196,12 +204,12 @@ export class GroupFollower {
         ({ sourceTopic }) => sourceTopic,
       );
       await Promise.all(
-        [...Map.groupBy(committed, ([topic]) => ledgerOf(topic))].map((
-          [ledger, own],
+        [...Map.groupBy(committed, ([topic]) => storeOf(topic))].map((
+          [store, own],
         ) =>
-          ledger?.write(
+          store?.write(
             own.flatMap(([topic, commits]) =>
-              syncedEntries(ledger, topic, commits, isDeleted)
+              syncedEntries(store, topic, commits, isDeleted)
             ),
           )
         ),
@@ -212,9 +220,9 @@ export class GroupFollower {
   }
 
   emitCheckpoints(
-    topics: ReadonlyMap<string, readonly Track[]>,
+    topics: ReadonlyMap<string, readonly MirroredPartition[]>,
   ): Promise<void> {
-    const { target, flow: { names, config } } = this.#link;
+    const { target, flow: { names, config } } = this.#clients;
     const topic = {
       name: names.checkpoints,
       replicas: config["checkpoints.topic.replication.factor"],
@@ -230,22 +238,23 @@ export class GroupFollower {
   }
 
   async #follow(
-    topics: ReadonlyMap<string, readonly Track[]>,
-    handOn: (
+    topics: ReadonlyMap<string, readonly MirroredPartition[]>,
+    sync: (
       changes: Change[],
       isDeleted: (group: string) => boolean,
     ) => Promise<void>,
   ): Promise<void> {
     if (topics.size === 0) return;
-    const { source, flow } = this.#link;
+    const { source, flow } = this.#clients;
     const types = await readGroupTypes(source, flow.names);
     const { offsets, failed } = await offsetsOf(source, types);
-    await handOn(
+    await sync(
       offsets.flatMap((each) => {
-        const track = topics.get(each.topic)?.[each.partition];
-        return track === undefined || track.sourceEnd < 0 || track.stopped
+        const partition = topics.get(each.topic)?.[each.partition];
+        return partition === undefined || partition.sourceEnd < 0 ||
+            partition.stopped
           ? []
-          : this.#changeOf(track, each) ?? [];
+          : this.#changeOf(partition, each) ?? [];
       }),
       (group) => !types.has(group),
     );
@@ -253,29 +262,29 @@ export class GroupFollower {
   }
 
   #changeOf(
-    track: Track,
-    { group, partition, offset: upstream, metadata, isShare }: GroupOffset,
+    partition: MirroredPartition,
+    { group, offset: upstream, metadata, isShare }: GroupOffset,
   ): Change | null {
-    const translated = track.translate(upstream);
+    const translated = partition.translate(upstream);
     if (translated === null) return null;
-    const handed = this.#handed.get(track) ?? new Map<string, Handed>();
-    this.#handed.set(track, handed);
-    const former = handed.get(group),
-      atMs = this.#link.host.clock.monotonicMs();
+    const synced = this.#synced.get(partition) ?? new Map<string, Synced>();
+    this.#synced.set(partition, synced);
+    const former = synced.get(group),
+      atMs = this.#clients.host.clock.monotonicMs();
     // An offset map gets coarser with age, so a group that was not rewound keeps its
     // previous offset.
     const downstream = former !== undefined && upstream >= former.upstream
       ? Math.max(translated, former.downstream)
       : translated;
     // Repeated periodically, because the offsets of a group without members expire.
-    const isSaid = former?.upstream === upstream &&
+    const isCurrent = former?.upstream === upstream &&
       former.downstream === downstream &&
       former.metadata === metadata && atMs - former.atMs < HOUR_MS;
-    if (isSaid) return null;
+    if (isCurrent) return null;
     const point = {
       group,
-      topic: track.pair.copy,
-      partition,
+      topic: partition.mapping.copy,
+      partition: partition.partition,
       upstream,
       downstream,
       metadata,
@@ -283,8 +292,8 @@ export class GroupFollower {
     return {
       ...point,
       isShare,
-      sourceTopic: track.topic,
-      done: () => handed.set(group, { ...point, atMs }),
+      sourceTopic: partition.topic,
+      done: () => synced.set(group, { ...point, atMs }),
     };
   }
 }

@@ -8,13 +8,13 @@ import {
   type Place,
   recordsFrom,
 } from "../../../client/batches/fetch_batches.ts";
-import { mapAtOnce } from "../link.ts";
-import type { Mirrored } from "../flow_status.ts";
-import { spansOf } from "../../../client/topic_lookups.ts";
+import { mapAtOnce } from "../clients.ts";
+import type { MirroredTopic } from "../mirrored_topic.ts";
+import { type Span, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import type { PartitionRange } from "../../inventory/topics.ts";
 import { valuesOf } from "../../../client/results.ts";
-import { askMarked } from "../sink/mirror_calls.ts";
+import { callWhenApplied } from "../sink/mirror_calls.ts";
 import { hasName } from "../../inventory/read_errors.ts";
 import type { Admin } from "../../../client/admin.ts";
 
@@ -34,23 +34,28 @@ export interface Missing extends Place {
 }
 
 /** The records that the source has and the mirror topic lacks. */
-async function missingOf(mirrored: Mirrored): Promise<Missing[]> {
-  const { link, topic, original, keepsOffsets } = mirrored;
+async function missingOf(mirrored: MirroredTopic): Promise<Missing[]> {
+  const { clients, topic, original, keepsOffsets } = mirrored;
   const spans = await spansOf(
-    link.source,
+    clients.source,
     original!.partitions,
     keepsOffsets ? "read_uncommitted" : "read_committed",
   );
-  if (!keepsOffsets && mirrored.isCopied) await mirrored.ledger.read();
+  if (!keepsOffsets && mirrored.isCopied) await mirrored.store.read();
   const positions = mirrored.hasOriginal ? await mirrored.positions() : [];
-  return spans
-    .map(({ start, end }, partition) => ({
-      topic,
-      partition,
-      offset: Math.max(start, positions[partition] ?? 0),
-      end,
-    }))
-    .filter(({ offset, end }) => offset < end);
+  return tailsOf(topic, spans, positions);
+}
+
+/** Each partition's records from an offset on, if it has any. */
+export function tailsOf(
+  topic: string,
+  spans: readonly Span[],
+  offsets: readonly number[],
+): Missing[] {
+  return spans.flatMap(({ start, end }, partition) => {
+    const offset = Math.max(start, offsets[partition] ?? 0);
+    return offset < end ? { topic, partition, offset, end } : [];
+  });
 }
 
 /**
@@ -58,11 +63,11 @@ async function missingOf(mirrored: Mirrored): Promise<Missing[]> {
  * are none, or if they are past the source's `retention.ms` too.
  */
 export async function expiredOf(
-  mirrored: Mirrored,
+  mirrored: MirroredTopic,
   { partition, start: sourceStart, end: sourceEnd }: PartitionRange,
   copyStart: number,
 ): Promise<Missing | null> {
-  const { link: { source, host }, topic, original } = mirrored;
+  const { clients: { source, host }, topic, original } = mirrored;
   // Records from before a failback have no mapping, and applications may have deleted them.
   const start = Math.max(
     sourceStart,
@@ -105,8 +110,8 @@ export function countOf(missing: readonly Missing[]): number {
   return sum(missing.map(({ offset, end }) => end - offset));
 }
 
-export async function lagOf(mirrored: Mirrored): Promise<Lag> {
-  const { source, host } = mirrored.link;
+export async function lagOf(mirrored: MirroredTopic): Promise<Lag> {
+  const { source, host } = mirrored.clients;
   const missing = await missingOf(mirrored);
   const nowMs = host.clock.wallMs();
   const samples = await mapAtOnce(missing, async (place) => {
@@ -134,17 +139,14 @@ export async function lagOf(mirrored: Mirrored): Promise<Lag> {
 
 /** The open transactions of a mirror topic with its source's offsets, counted once per partition. */
 export async function openTransactions(
-  { link, copy, mark, keepsOffsets }: Mirrored,
+  { clients, copy, mirrorState, keepsOffsets }: MirroredTopic,
 ): Promise<number> {
   if (!keepsOffsets) return 0;
   const calls = copy!.partitions.map(({ topic, partition }) => ({
     topic,
     partition,
-    mark,
+    mirrorState,
   }));
-  return sum(
-    (await askMarked(link.target, "describe", calls)).map((each) =>
-      each.openTransactions
-    ),
-  );
+  const ends = await callWhenApplied(clients.target, "describe", calls);
+  return sum(ends.map((each) => each.openTransactions));
 }

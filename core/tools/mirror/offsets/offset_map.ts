@@ -8,8 +8,8 @@
 // behind rereads less than a hundredth of its lag, and skips nothing.
 
 import type { TopicPartition } from "../../../client/metadata.ts";
-import type { Seam } from "../../transfer/last_batch.ts";
-import type { Entry } from "./ledger.ts";
+import type { BatchChecksum } from "../../transfer/last_batch.ts";
+import type { Entry, StateStore } from "../state_store.ts";
 
 const RUNS_PER_PAGE = 32;
 const SLOTS_PER_LEVEL = 128;
@@ -42,7 +42,8 @@ interface Head extends Origin {
   /** After the last run. */
   end: Point;
   position: number;
-  seam: Seam | null;
+  /** The last batch, under its stored name. */
+  seam: BatchChecksum | null;
 }
 
 export interface Found {
@@ -52,9 +53,14 @@ export interface Found {
   readonly isExact: boolean;
 }
 
-/** The key in the ledger. */
+/** The key in the state store. */
 export function subjectOf({ topic, partition }: TopicPartition): string {
   return `offsets ${topic} ${partition}`;
+}
+
+/** The stored map of a source partition, if it has one. */
+export function mapIn(store: StateStore, at: TopicPartition): OffsetMap | null {
+  return OffsetMap.load(store.slots(subjectOf(at)));
 }
 
 export class OffsetMap {
@@ -114,7 +120,7 @@ export class OffsetMap {
     return this.#head.position;
   }
 
-  get seam(): Seam | null {
+  get lastBatch(): BatchChecksum | null {
     return this.#head.seam;
   }
 
@@ -138,9 +144,9 @@ export class OffsetMap {
   }
 
   /** Records that everything before a source offset is mirrored or skipped. */
-  moveTo(position: number, seam: Seam | null): void {
+  moveTo(position: number, lastBatch: BatchChecksum | null): void {
     this.#head.position = position;
-    this.#head.seam = seam;
+    this.#head.seam = lastBatch;
   }
 
   /** The entries to write for the changes since the last call. */
@@ -159,17 +165,17 @@ export class OffsetMap {
     return this.#find(copyOffset, 1);
   }
 
-  #find(offset: number, side: 0 | 1): Found | null {
+  #find(offset: number, axis: 0 | 1): Found | null {
     const open = this.#head.page;
-    if (offset >= open.start[side]) {
-      return { ...findIn(open, offset, side), isExact: true };
+    if (offset >= open.start[axis]) {
+      return { ...findIn(open, offset, axis), isExact: true };
     }
-    const closed = this.#closed.findLast(({ start }) => start[side] <= offset);
+    const closed = this.#closed.findLast(({ start }) => start[axis] <= offset);
     if (closed === undefined) return null;
     if (this.#lastRead?.number !== closed.number) {
       this.#lastRead = JSON.parse(closed.text);
     }
-    return findIn(this.#lastRead!, offset, side);
+    return findIn(this.#lastRead!, offset, axis);
   }
 
   #turnPage(): void {
@@ -184,11 +190,11 @@ export class OffsetMap {
   }
 }
 
-function findIn(page: Page, offset: number, side: 0 | 1): Found {
-  let here = page.start[side], there = page.start[1 - side];
+function findIn(page: Page, offset: number, axis: 0 | 1): Found {
+  let here = page.start[axis], there = page.start[1 - axis];
   for (const run of page.runs) {
-    here += run[side];
-    there += run[1 - side];
+    here += run[axis];
+    there += run[1 - axis];
     if (offset < here + run[2]) {
       return { offset: there + Math.max(0, offset - here), isExact: true };
     }

@@ -1,7 +1,7 @@
 // Writes offset syncs to MirrorMaker 2's topic. They are only for its tools: no record
 // waits for them, and kq never reads them.
 
-import type { Link } from "../link.ts";
+import type { FlowClients } from "../clients.ts";
 import { encodeOffsetSync, type OffsetSync } from "./mm2_records.ts";
 import { emit } from "../sink/producing.ts";
 
@@ -9,11 +9,11 @@ import { emit } from "../sink/producing.ts";
 const WAITING_MAX = 20_000;
 
 export class OffsetSyncs {
-  readonly #link: Link;
+  readonly #clients: FlowClients;
   #waiting: OffsetSync[] = [];
 
-  constructor(link: Link) {
-    this.#link = link;
+  constructor(clients: FlowClients) {
+    this.#clients = clients;
   }
 
   add(sync: OffsetSync): void {
@@ -23,7 +23,7 @@ export class OffsetSyncs {
   }
 
   async emit(): Promise<void> {
-    const { source, target, flow: { config, names } } = this.#link;
+    const { source, target, flow: { config, names } } = this.#clients;
     const syncs = this.#waiting.splice(0);
     if (syncs.length === 0 || !config["emit.offset-syncs.enabled"]) return;
     const admin = config["offset-syncs.topic.location"] === "source"

@@ -17,7 +17,7 @@ import {
   readShareGroupStateResponse,
 } from "../../../platform/wire/kafka/messages/read_share_group_state.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
-import { mapAtOnce } from "../link.ts";
+import { mapAtOnce } from "../clients.ts";
 import { canKeepOffsets } from "../sink/mirror_calls.ts";
 import { groupKey } from "./groups.ts";
 

@@ -2,45 +2,45 @@
 // rewound on the source from a group that has read further on the target, also after a restart.
 
 import type { GroupOffset } from "../../inventory/groups.ts";
-import type { Entry, Ledger } from "./ledger.ts";
+import type { Entry, StateStore } from "../state_store.ts";
 import type { Checkpoint } from "./mm2_records.ts";
 import type { Point } from "./offset_map.ts";
 
 function syncedOffsets(
-  ledger: Ledger,
+  store: StateStore,
   topic: string,
   group: string,
 ): Record<number, Point | undefined> {
   return JSON.parse(
-    ledger.slots(`groups ${topic}`).get(encodeURIComponent(group)) ?? "{}",
+    store.slots(`groups ${topic}`).get(encodeURIComponent(group)) ?? "{}",
   );
 }
 
 /** Whether a group has moved back on the source, and has not moved on the target. */
 export function isRewound(
-  ledger: Ledger,
+  store: StateStore,
   { topic, partition, group, offset }: Omit<GroupOffset, "metadata">,
   targetOffset: number,
 ): boolean {
-  const synced = syncedOffsets(ledger, topic, group)[partition];
+  const synced = syncedOffsets(store, topic, group)[partition];
   return synced !== undefined && offset < synced[0] &&
     targetOffset === synced[1];
 }
 
-/** The ledger entries for one topic's commits. They also delete the groups that no longer exist. */
+/** The state store's entries for one topic's commits. They also delete the groups that no longer exist. */
 export function syncedEntries(
-  ledger: Ledger,
+  store: StateStore,
   topic: string,
   commits: readonly Checkpoint[],
   isDeleted: (group: string) => boolean,
 ): Entry[] {
   const keyOf = (group: string): string =>
     `groups ${topic}#${encodeURIComponent(group)}`;
-  const entries = [...ledger.slots(`groups ${topic}`).keys()].map(
+  const entries = [...store.slots(`groups ${topic}`).keys()].map(
     decodeURIComponent,
   ).filter(isDeleted).map((group): Entry => [keyOf(group), null]);
   for (const [group, own] of Map.groupBy(commits, ({ group }) => group)) {
-    const offsets = syncedOffsets(ledger, topic, group);
+    const offsets = syncedOffsets(store, topic, group);
     for (const { partition, upstream, downstream } of own) {
       offsets[partition] = [upstream, downstream];
     }

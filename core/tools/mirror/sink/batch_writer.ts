@@ -2,7 +2,7 @@
 // support them.
 //
 // No batch is sent twice. If the outcome of one is unknown, the writer becomes
-// unusable, and the next writer's `begin` aborts what it left.
+// unusable, and the next writer's `initTransactions` aborts what it left.
 
 import type { Admin } from "../../../client/admin.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
@@ -15,7 +15,7 @@ import {
 } from "../../../client/transactions/transaction_calls.ts";
 import * as header from "../../../platform/record/batch_header.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { Outdated } from "../topic_errors.ts";
+import { StaleState } from "../topic_errors.ts";
 import {
   OutgoingBatch,
   sendParcels,
@@ -73,9 +73,9 @@ export class BatchWriter {
   /**
    * Fences all other writers with the same id.
    *
-   * @returns Why transactions are unavailable; `null` if they are available.
+   * @returns Whether the cluster has transactions.
    */
-  async begin(): Promise<Error | null> {
+  async initTransactions(): Promise<boolean> {
     const limits = { deadlineMs: this.#admin.cluster.deadline() };
     const { value, failure } = await this.#calls.init(
       null,
@@ -83,10 +83,9 @@ export class BatchWriter {
       limits,
     );
     this.#producer = value;
-    if (failure === null || isUnsupported(failure.error)) {
-      return failure?.error ?? null;
-    }
+    if (failure === null) return true;
     const { error } = failure;
+    if (isUnsupported(error)) return false;
     if (!(error instanceof KafkaError)) throw error;
     throw new KafkaError(
       error.errorName,
@@ -150,12 +149,12 @@ export class BatchWriter {
       );
       for (const [index, own] of results.entries()) {
         if (own.length !== requests[index].length) {
-          throw new Outdated(
+          throw new StaleState(
             `the response of broker ${nodeId} is missing a partition`,
           );
         }
         for (const result of own) {
-          this.#take(
+          this.#onResult(
             byKey.get(partitionKey(result))!,
             result,
           );
@@ -187,7 +186,7 @@ export class BatchWriter {
     return requests;
   }
 
-  #take(
+  #onResult(
     delivery: Delivery,
     { errorCode, errorMessage, value }: LeaderResult<number>,
   ): void {

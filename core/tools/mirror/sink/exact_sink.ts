@@ -15,138 +15,136 @@ import {
   joinBatches,
   splitBatches,
 } from "../../../client/batches/batch_views.ts";
-import { paddingBatch, type Seam, seamOf } from "../../transfer/last_batch.ts";
 import {
-  askCopies,
-  type CopyCall,
-  type CopyEnds,
-  isOtherMark,
+  type BatchChecksum,
+  checksumOf,
+  paddingBatch,
+} from "../../transfer/last_batch.ts";
+import {
+  callLeaders,
+  isStateMismatch,
+  type LogEnds,
+  type MirrorCall,
 } from "./mirror_calls.ts";
 import { fetchAt } from "../../../client/batches/fetch_batches.ts";
-import { type Link, mapAtOnce } from "../link.ts";
+import { type FlowClients, mapAtOnce } from "../clients.ts";
 import type { RateLimit } from "../rate_limit.ts";
 import {
-  type Pair,
-  type Piece,
+  type FetchedBatches,
+  type MirroredPartition,
   type Sink,
-  type Track,
-  type Troubles,
+  type TopicMapping,
   writablePartitions,
-} from "../source/track.ts";
-import { explained, Outdated, TopicStoppedError } from "../topic_errors.ts";
+} from "../partition.ts";
+import { explained, StaleState, TopicStoppedError } from "../topic_errors.ts";
 import { spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { valuesOf } from "../../../client/results.ts";
 
-interface ExactTrack extends Track {
-  ends: CopyEnds;
+interface ExactPartition extends MirroredPartition {
+  ends: LogEnds;
 }
 
-export class ExactSink implements Sink<ExactTrack> {
+export class ExactSink implements Sink<ExactPartition> {
   readonly isCommittedOnly = false;
-  readonly gatherMs = 25;
-  readonly #link: Link;
-  readonly #pace: RateLimit;
+  readonly lingerMs = 25;
+  readonly #clients: FlowClients;
+  readonly #rateLimit: RateLimit;
 
-  constructor(link: Link, pace: RateLimit) {
-    this.#link = link;
-    this.#pace = pace;
+  constructor(clients: FlowClients, rateLimit: RateLimit) {
+    this.#clients = clients;
+    this.#rateLimit = rateLimit;
   }
 
-  open(pairs: readonly Pair[]): Promise<(ExactTrack[] | Error)[]> {
+  open(
+    mappings: readonly TopicMapping[],
+  ): Promise<(ExactPartition[] | Error)[]> {
     return mapAtOnce(
-      pairs,
-      (pair) => this.#open(pair).catch((error) => troubleOf(asError(error))),
+      mappings,
+      (mapping) =>
+        this.#open(mapping).catch((error) => errorOf(asError(error))),
     );
   }
 
-  async #open(pair: Pair): Promise<ExactTrack[]> {
-    const { source, target, flow } = this.#link;
-    const partitions = writablePartitions(pair).map((partition) => ({
-      topic: pair.topic,
-      partition,
-    }));
-    const calls = partitions.map(({ partition }) =>
-      callOf({ pair, partition })
-    );
-    const allEnds = valuesOf(await askCopies(target, "describe", calls));
-    const late = flow.startsAtEnd && pair.isNew
+  async #open(mapping: TopicMapping): Promise<ExactPartition[]> {
+    const { source, target, flow } = this.#clients;
+    const partitions = writablePartitions(mapping);
+    const calls = partitions.map((each) => callOf({ ...each, mapping }));
+    const allEnds = valuesOf(await callLeaders(target, "describe", calls));
+    const late = flow.startsAtEnd && mapping.isNew
       ? await spansOf(source, partitions, "read_committed")
       : [];
-    return await mapAtOnce(
-      [...partitions.entries()],
-      async ([index, { topic, partition }]): Promise<ExactTrack> => {
-        let ends = allEnds[index];
-        if (late[index]?.end > 0 && ends.endOffset === 0) {
-          const call = {
-            ...calls[index],
-            offset: 0,
-            ...emptyUpTo(late[index].end),
-          };
-          [ends] = valuesOf(await askCopies(target, "append", [call]));
-        }
-        return {
-          topic,
-          partition,
-          pair,
-          ends,
-          position: ends.endOffset,
-          seam: await this.#seam(calls[index], ends),
-          sourceEnd: -1,
-          translate(this: ExactTrack, offset: number) {
-            return Math.min(offset, this.ends.endOffset);
-          },
-        };
-      },
-    );
+    return await mapAtOnce(partitions, async ({ topic, partition }, index) => {
+      let ends = allEnds[index];
+      if (late[index]?.end > 0 && ends.endOffset === 0) {
+        const padding = emptyUpTo(late[index].end);
+        const call = { ...calls[index], offset: 0, ...padding };
+        [ends] = valuesOf(await callLeaders(target, "append", [call]));
+      }
+      return {
+        topic,
+        partition,
+        mapping,
+        ends,
+        position: ends.endOffset,
+        lastBatch: await this.#lastBatch(calls[index], ends),
+        sourceEnd: -1,
+        translate(this: ExactPartition, offset: number) {
+          return Math.min(offset, this.ends.endOffset);
+        },
+      };
+    });
   }
 
-  async #seam(call: CopyCall, ends: CopyEnds): Promise<Seam | null> {
+  async #lastBatch(
+    call: MirrorCall,
+    ends: LogEnds,
+  ): Promise<BatchChecksum | null> {
     if (ends.startOffset === ends.endOffset) return null;
     const offset = ends.endOffset - 1;
-    const { bytes } = await fetchAt(this.#link.target.cluster, {
-      ...call,
-      offset,
-    });
+    const { cluster } = this.#clients.target;
+    const { bytes } = await fetchAt(cluster, { ...call, offset });
     const [last] = splitBatches(bytes);
     return last !== undefined && batchLastOffset(last) === offset
-      ? seamOf(last)
+      ? checksumOf(last)
       : null;
   }
 
   async write(
-    pieces: readonly Piece<ExactTrack>[],
-  ): Promise<Troubles<ExactTrack>> {
-    const troubles: Troubles<ExactTrack> = new Map();
-    const sent = pieces.flatMap((piece) => {
-      const { track, batches, next } = piece;
-      const { endOffset, openTransactions } = track.ends;
-      const call = { ...callOf(track), offset: endOffset, piece };
-      if (batches.length > 0) return [{ ...call, ...this.#packed(piece) }];
-      if (openTransactions > 0) troubles.set(track, undecided(track));
-      else if (next === track.sourceEnd) {
+    fetches: readonly FetchedBatches<ExactPartition>[],
+  ): Promise<Map<ExactPartition, Error>> {
+    const errors = new Map<ExactPartition, Error>();
+    const sent = fetches.flatMap((fetched) => {
+      const { partition, batches, next } = fetched;
+      const { endOffset, openTransactions } = partition.ends;
+      const call = { ...callOf(partition), offset: endOffset, fetched };
+      if (batches.length > 0) return [{ ...call, ...this.#packed(fetched) }];
+      if (openTransactions > 0) errors.set(partition, undecided(partition));
+      else if (next === partition.sourceEnd) {
         return [{ ...call, ...emptyUpTo(next) }];
-      } else track.position = next;
+      } else partition.position = next;
       return [];
     });
-    await this.#pace.pay(sum(sent.map(({ records }) => records.length)));
-    const results = await askCopies(this.#link.target, "append", sent);
+    await this.#rateLimit.throttle(
+      sum(sent.map(({ records }) => records.length)),
+    );
+    const results = await callLeaders(this.#clients.target, "append", sent);
     for (const [index, { error, value }] of results.entries()) {
-      const { track, next } = sent[index].piece;
-      if (error !== null) troubles.set(track, troubleOf(error));
+      const { partition, next } = sent[index].fetched;
+      if (error !== null) errors.set(partition, errorOf(error));
       else {
-        track.ends = { ...value!, endOffset: next };
-        track.position = next;
+        partition.ends = { ...value!, endOffset: next };
+        partition.position = next;
       }
     }
-    return troubles;
+    return errors;
   }
 
-  #packed({ batches: all, from }: Piece<ExactTrack>) {
+  #packed({ batches: all, from }: FetchedBatches<ExactPartition>) {
     const batches = all.filter((batch) => batchLastOffset(batch) >= from);
     const plain = { startOffset: from, records: joinBatches(batches) };
     const codec = compressionByName(
-      this.#link.flow.config.compression as CompressionName,
+      this.#clients.flow.config.compression as CompressionName,
     );
     if (
       codec.id === 0 ||
@@ -158,34 +156,33 @@ export class ExactSink implements Sink<ExactTrack> {
       : plain;
   }
 
-  async verify(tracks: readonly ExactTrack[]): Promise<Troubles<ExactTrack>> {
-    const holdsHistory = this.#link.flow.names.choosesRetention;
-    const results = await askCopies(
-      this.#link.target,
+  async verify(
+    partitions: readonly ExactPartition[],
+  ): Promise<Map<ExactPartition, Error>> {
+    const holdsHistory = this.#clients.flow.names.choosesRetention;
+    const results = await callLeaders(
+      this.#clients.target,
       "describe",
-      tracks.map((track) => ({
-        ...callOf(track),
-        startOffset: holdsHistory ? track.sourceStart : -1,
+      partitions.map((partition) => ({
+        ...callOf(partition),
+        startOffset: holdsHistory ? partition.sourceStart : -1,
       })),
     );
-    const changed = tracks.filter(({ ends }, index) =>
+    const changed = partitions.filter(({ ends }, index) =>
       results[index].value?.endOffset !== ends.endOffset
     );
-    return new Map(
-      changed.map((
-        track,
-      ) => [track, new Outdated("its mirror topic has changed")]),
-    );
+    const error = new StaleState("its mirror topic has changed");
+    return new Map(changed.map((partition) => [partition, error]));
   }
 }
 
 function callOf(
-  { pair, partition }: Pick<Track, "pair" | "partition">,
-): CopyCall {
+  { mapping, partition }: Pick<MirroredPartition, "mapping" | "partition">,
+): MirrorCall {
   return {
-    topic: pair.copy,
+    topic: mapping.copy,
     partition,
-    mark: { state: "copy", source: pair.mark! },
+    mirrorState: { state: "copy", source: mapping.mirrorSource! },
   };
 }
 
@@ -194,23 +191,25 @@ function emptyUpTo(offset: number) {
   return { startOffset: offset, records: paddingBatch(offset) };
 }
 
-function troubleOf(error: Error): Error {
+function errorOf(error: Error): Error {
   const name = error instanceof KafkaError ? error.errorName : null;
   if (name === "CORRUPT_MESSAGE") {
     return new TopicStoppedError(`a batch is corrupt: ${error.message}`);
   }
-  return isOtherMark(error) || name === "OFFSET_OUT_OF_RANGE"
-    ? new Outdated(error.message)
+  return isStateMismatch(error) || name === "OFFSET_OUT_OF_RANGE"
+    ? new StaleState(error.message)
     : explained(
       error,
       "cannot read, write and alter its mirror topic at the target",
     );
 }
 
-function undecided({ partition, pair }: Track): TopicStoppedError {
+function undecided(
+  { partition, mapping }: MirroredPartition,
+): TopicStoppedError {
   return new TopicStoppedError(
     "the source has deleted the marker of a transaction in partition " +
-      `${partition}; to mirror the topic again, delete ${pair.copy} at the ` +
+      `${partition}; to mirror the topic again, delete ${mapping.copy} at the ` +
       "target",
   );
 }

@@ -1,5 +1,5 @@
-// The client side of offset-preserving mirror topics: the settings that mark them, and
-// the requests to their leaders.
+// The client side of mirror topics that keep offsets: their state, and the MirrorPartitions
+// requests to their leaders.
 
 import { byTopic } from "../../../platform/base/by_topic.ts";
 import type { Admin } from "../../../client/admin.ts";
@@ -22,14 +22,15 @@ import type { Settings } from "../../inventory/settings.ts";
 
 const MIRROR = exchange(mirrorPartitionsRequest, mirrorPartitionsResponse);
 
-export interface Mark {
+/** A topic's `mirror.*` settings. Producers may write only in the states `none` and `promoted`. */
+export interface MirrorState {
   readonly state: "none" | "copy" | "closed" | "promoted";
   /** `ALIAS:TOPIC:ID`. */
   readonly source: string;
   readonly promotedOffsets?: readonly number[];
 }
 
-export const NO_MARK: Mark = { state: "none", source: "" };
+export const NOT_MIRRORED: MirrorState = { state: "none", source: "" };
 
 export function sourceText(
   alias: string,
@@ -38,58 +39,60 @@ export function sourceText(
   return `${alias}:${topic.name}:${topic.topicId}`;
 }
 
-export function sourceOf(mark: Mark) {
-  const [alias, topic, topicId] = mark.source.split(":");
+export function sourceOf(mirrorState: MirrorState) {
+  const [alias, topic, topicId] = mirrorState.source.split(":");
   return { alias, topic, topicId };
 }
 
-export function markOf({ all }: Settings): Mark {
+export function mirrorStateOf({ all }: Settings): MirrorState {
   return {
-    state: (all.get("mirror.state") ?? "none") as Mark["state"],
+    state: (all.get("mirror.state") ?? "none") as MirrorState["state"],
     source: all.get("mirror.source") ?? "",
     promotedOffsets: all.get("mirror.promoted.offsets")?.split(",").map(Number),
   };
 }
 
 /** `null` for a setting that is not set. */
-export function settingsOf(mark: Mark): Map<string, string | null> {
+export function settingsOf(
+  mirrorState: MirrorState,
+): Map<string, string | null> {
   return new Map([
-    ["mirror.state", mark.state === "none" ? null : mark.state],
-    ["mirror.source", mark.source || null],
-    ["mirror.promoted.offsets", mark.promotedOffsets?.join(",") ?? null],
+    ["mirror.state", mirrorState.state === "none" ? null : mirrorState.state],
+    ["mirror.source", mirrorState.source || null],
+    ["mirror.promoted.offsets", mirrorState.promotedOffsets?.join(",") ?? null],
   ]);
 }
 
-export function setMark(
+export function setMirrorState(
   admin: Admin,
   topic: string,
-  mark: Mark,
+  mirrorState: MirrorState,
 ): Promise<void> {
-  return changeSettings(admin, topic, settingsOf(mark));
+  return changeSettings(admin, topic, settingsOf(mirrorState));
 }
 
 /** Whether all responding brokers are kq. */
 export async function canKeepOffsets(admin: Admin): Promise<boolean> {
   const brokers = await admin.apiVersions();
-  const heard = brokers.filter(({ error }) => error === null);
-  if (heard.length === 0) {
+  const responding = brokers.filter(({ error }) => error === null);
+  if (responding.length === 0) {
     throwFirst(brokers);
     throw new KafkaError("BROKER_NOT_AVAILABLE");
   }
-  return heard.every(({ apis }) =>
+  return responding.every(({ apis }) =>
     apis.some(({ key }) => key === mirrorPartitionsRequest.key)
   );
 }
 
-export interface CopyCall extends TopicPartition {
-  readonly mark: Mark;
+export interface MirrorCall extends TopicPartition {
+  readonly mirrorState: MirrorState;
   readonly offset?: number;
   readonly startOffset?: number;
   readonly compression?: number;
   readonly records?: Uint8Array;
 }
 
-export interface CopyEnds {
+export interface LogEnds {
   readonly startOffset: number;
   readonly endOffset: number;
   readonly openTransactions: number;
@@ -97,11 +100,11 @@ export interface CopyEnds {
 
 type Action = keyof typeof MirrorAction;
 
-export function askCopies(
+export function callLeaders(
   { cluster }: Admin,
   action: Action,
-  calls: readonly CopyCall[],
-): Promise<PartitionResult<CopyEnds>[]> {
+  calls: readonly MirrorCall[],
+): Promise<PartitionResult<LogEnds>[]> {
   return askLeaders(cluster, calls, {
     deadlineMs: cluster.deadline(),
     ask: async (nodeId, own) => {
@@ -110,8 +113,8 @@ export function askCopies(
         timeoutMs: Math.ceil(cluster.settings.apiTimeoutMs / 2),
         topics: [...byTopic(own)].map(([name, partitions]) => ({
           name,
-          state: partitions[0].mark.state,
-          source: partitions[0].mark.source,
+          state: partitions[0].mirrorState.state,
+          source: partitions[0].mirrorState.source,
           partitions: partitions.map((each) => ({
             ...each,
             // A caller that does not know the source's log start offset lets nothing expire.
@@ -132,39 +135,39 @@ export function askCopies(
   });
 }
 
-/** Whether a leader has a different mark for the topic. */
-export function isOtherMark(error: Error | null): boolean {
+/** Whether a leader has a different mirror state for the topic. */
+export function isStateMismatch(error: Error | null): boolean {
   return error instanceof KafkaError && error.errorName === "POLICY_VIOLATION";
 }
 
-/** Like `askCopies`, but waits until the leaders have learned of a mark that was just set. */
-export async function askMarked(
+/** Like `callLeaders`, but waits until the leaders have applied a mirror state that was just set. */
+export async function callWhenApplied(
   admin: Admin,
   action: Action,
-  calls: readonly CopyCall[],
-): Promise<CopyEnds[]> {
+  calls: readonly MirrorCall[],
+): Promise<LogEnds[]> {
   const deadlineMs = admin.cluster.deadline();
   for (let attempt = 1;; attempt++) {
-    const results = await askCopies(admin, action, calls);
-    const isEarly = results.some(({ error }) => isOtherMark(error));
+    const results = await callLeaders(admin, action, calls);
+    const isEarly = results.some(({ error }) => isStateMismatch(error));
     if (!isEarly || !await admin.cluster.pause(attempt, deadlineMs)) {
       return valuesOf(results);
     }
   }
 }
 
-/** Sets a mark, and sends a request to the leaders of all partitions once they have applied it. */
-export async function markAndAsk(
+/** Sets a mirror state, and sends a request to the leaders of all partitions once they have applied it. */
+export async function applyMirrorState(
   admin: Admin,
   topic: string,
-  mark: Mark,
+  mirrorState: MirrorState,
   action: "describe" | "abort" = "describe",
-): Promise<CopyEnds[]> {
-  await setMark(admin, topic, mark);
+): Promise<LogEnds[]> {
+  await setMirrorState(admin, topic, mirrorState);
   const { partitions } = knownTopic(admin, topic)!;
-  return await askMarked(
+  return await callWhenApplied(
     admin,
     action,
-    partitions.map(({ partition }) => ({ topic, partition, mark })),
+    partitions.map(({ partition }) => ({ topic, partition, mirrorState })),
   );
 }

@@ -95,10 +95,10 @@ export async function ensureTopic(
 export async function replicasAt(
   admin: Admin,
   name: string,
-  asked: number | null,
+  requested: number | null,
   usual: number,
 ): Promise<number | undefined> {
-  if (asked !== null) return asked === -1 ? undefined : asked;
+  if (requested !== null) return requested === -1 ? undefined : requested;
   let factor = Math.max(1, usual);
   for (; factor > 1; factor--) {
     const [{ error }] = await admin.createTopics(

@@ -1,4 +1,4 @@
-// Where a mirror topic with its own offsets resumes: at the ledger's position, at the
+// Where a mirror topic with its own offsets resumes: at the position in the state store, at the
 // start if it is empty, or where MirrorMaker 2 stopped.
 //
 // MirrorMaker 2 stores its position once a minute. From there on, the source is
@@ -12,15 +12,15 @@ import {
   recordsFrom,
   recordsOfTopic,
 } from "../../../client/batches/fetch_batches.ts";
-import type { Ledger } from "../offsets/ledger.ts";
-import type { Link } from "../link.ts";
-import { OffsetMap, type Point, subjectOf } from "../offsets/offset_map.ts";
+import type { StateStore } from "../state_store.ts";
+import type { FlowClients } from "../clients.ts";
+import { mapIn, OffsetMap, type Point } from "../offsets/offset_map.ts";
 import { differenceOf } from "../../transfer/same_record.ts";
-import { type Pair, writablePartitions } from "../source/track.ts";
+import { type TopicMapping, writablePartitions } from "../partition.ts";
 import {
   DivergedError,
-  Outdated,
   Promoted,
+  StaleState,
   TopicStoppedError,
 } from "../topic_errors.ts";
 import {
@@ -35,89 +35,93 @@ import { mayBeSameTopic } from "../../transfer/topic_identity.ts";
 const TAIL_COUNT = 16;
 
 export class Resumption {
-  readonly #link: Link;
-  readonly #ledger: Ledger;
-  #noted: Promise<Map<string, number> | null> | undefined;
+  readonly #clients: FlowClients;
+  readonly #store: StateStore;
+  #mm2Offsets: Promise<Map<string, number> | null> | undefined;
 
-  constructor(link: Link, ledger: Ledger) {
-    this.#link = link;
-    this.#ledger = ledger;
+  constructor(clients: FlowClients, store: StateStore) {
+    this.#clients = clients;
+    this.#store = store;
   }
 
   /**
    * @returns The maps of the writable partitions, by partition.
    * @throws {TopicStoppedError} If the mirror topic's records differ from its source's.
    */
-  async mapsOf(pair: Pair): Promise<Map<number, OffsetMap>> {
-    if (this.#ledger.promotedOffsets(pair.topic) !== null) throw new Promoted();
-    const partitions = writablePartitions(pair);
+  async mapsOf(mapping: TopicMapping): Promise<Map<number, OffsetMap>> {
+    if (this.#store.promotedOffsets(mapping.topic) !== null) {
+      throw new Promoted();
+    }
+    const partitions = writablePartitions(mapping);
     const spans = await spansOf(
-      this.#link.target,
-      partitions.map((partition) => ({ topic: pair.copy, partition })),
+      this.#clients.target,
+      partitions.map((each) => ({ ...each, topic: mapping.copy })),
     );
     const maps = new Map<number, OffsetMap>();
-    for (const [index, partition] of partitions.entries()) {
-      maps.set(partition, await this.#mapOf(pair, partition, spans[index]));
+    for (const [index, { partition }] of partitions.entries()) {
+      maps.set(partition, await this.#mapOf(mapping, partition, spans[index]));
     }
     return maps;
   }
 
-  async #mapOf(pair: Pair, partition: number, copy: Span): Promise<OffsetMap> {
-    const { source, flow } = this.#link;
-    const place = { topic: pair.topic, partition };
-    const former = OffsetMap.load(this.#ledger.slots(subjectOf(place)));
+  async #mapOf(
+    mapping: TopicMapping,
+    partition: number,
+    copy: Span,
+  ): Promise<OffsetMap> {
+    const { source, flow } = this.#clients;
+    const place = { topic: mapping.topic, partition };
+    const former = mapIn(this.#store, place);
     const ids = {
       clusterId: source.cluster.metadata.clusterId,
-      sourceId: pair.topicId,
-      copyId: pair.copyId,
+      sourceId: mapping.topicId,
+      copyId: mapping.copyId,
     };
     const begin = (position: number, since: Point = [position, copy.end]) =>
       OffsetMap.begin({ ...ids, since }, [position, copy.end], former);
     const isKnown = former !== null &&
-      mayBeSameTopic(former.origin.copyId, pair.copyId);
-    if (pair.startAt !== undefined) {
-      const start = pair.startAt[partition] ?? 0;
-      return isKnown && former.origin.sourceId === pair.topicId &&
+      mayBeSameTopic(former.origin.copyId, mapping.copyId);
+    if (mapping.startAt !== undefined) {
+      const start = mapping.startAt[partition] ?? 0;
+      return isKnown && former.origin.sourceId === mapping.topicId &&
           former.origin.since[0] === start
         ? former
         : begin(start);
     }
-    if (isKnown && (copy.end > 0 || (former.copyEnd === 0 && !pair.isNew))) {
-      return checked(former, pair, copy);
+    if (isKnown && (copy.end > 0 || (former.copyEnd === 0 && !mapping.isNew))) {
+      return checked(former, mapping, copy);
     }
     if (copy.end > 0) {
-      return begin(await this.#afterMirrorMaker(pair, place, copy), [0, 0]);
+      return begin(await this.#afterMirrorMaker(mapping, place, copy), [0, 0]);
     }
-    if (!flow.startsAtEnd || !pair.isNew) return begin(0);
+    if (!flow.startsAtEnd || !mapping.isNew) return begin(0);
     return begin((await spansOf(source, [place], "read_committed"))[0].end);
   }
 
   async #afterMirrorMaker(
-    pair: Pair,
+    mapping: TopicMapping,
     place: TopicPartition,
     copy: Span,
   ): Promise<number> {
-    const noted = await (this.#noted ??= this.#readNoted());
-    if (noted === null) throw foreign(pair);
-    const lastNoted = noted.get(partitionKey(place));
-    const tail = await this.#tailOf({ ...place, topic: pair.copy }, copy);
-    const [span] = await spansOf(this.#link.source, [place], "read_committed");
-    const found = tail && await this.#find(tail, place, span, lastNoted ?? 0);
+    const stored = await (this.#mm2Offsets ??= this.#readMm2Offsets());
+    if (stored === null) throw foreign(mapping);
+    const lastStored = stored.get(partitionKey(place));
+    const tail = await this.#tailOf({ ...place, topic: mapping.copy }, copy);
+    const { source } = this.#clients;
+    const [span] = await spansOf(source, [place], "read_committed");
+    const found = tail && await this.#find(tail, place, span, lastStored ?? 0);
     if (found !== null) return found;
     // Retention or compaction may have removed the records that would prove it.
-    const isGone = lastNoted !== undefined && lastNoted < span.end &&
-      (tail === null || lastNoted < span.start ||
-        !await this.#has(place, lastNoted));
-    if (isGone) return lastNoted + 1;
-    throw foreign(pair);
+    const isGone = lastStored !== undefined && lastStored < span.end &&
+      (tail === null || lastStored < span.start ||
+        !await this.#has(place, lastStored));
+    if (isGone) return lastStored + 1;
+    throw foreign(mapping);
   }
 
   async #has(place: TopicPartition, offset: number): Promise<boolean> {
-    return !(await recordsFrom(
-      this.#link.source.cluster,
-      { ...place, offset },
-      offset + 1,
-    ).next()).done;
+    const { cluster } = this.#clients.source, from = { ...place, offset };
+    return !(await recordsFrom(cluster, from, offset + 1).next()).done;
   }
 
   /** The offset after the first match of these last records on the source, from `least` on. */
@@ -131,13 +135,8 @@ export class Resumption {
     const wanted = tail.records.slice(-TAIL_COUNT).reverse();
     const recent: typeof wanted = [];
     const from = { ...place, offset: Math.max(span.start, least) };
-    for await (
-      const { records } of recordsFrom(
-        this.#link.source.cluster,
-        from,
-        span.end,
-      )
-    ) {
+    const { cluster } = this.#clients.source;
+    for await (const { records } of recordsFrom(cluster, from, span.end)) {
       for (const record of records) {
         if (recent.unshift(record) > wanted.length) recent.pop();
         if (
@@ -155,10 +154,10 @@ export class Resumption {
     place: TopicPartition,
     { start, end }: Span,
   ): Promise<RecordChunk | null> {
-    const { target } = this.#link;
+    const { target } = this.#clients;
     const [stable] = await spansOf(target, [place], "read_committed");
     if (stable.end !== end) {
-      throw new Outdated(`another program still writes to ${place.topic}`);
+      throw new StaleState(`another program still writes to ${place.topic}`);
     }
     for (let back = TAIL_COUNT, offset = end; offset > start; back *= 8) {
       offset = Math.max(start, end - back);
@@ -172,19 +171,19 @@ export class Resumption {
   }
 
   /** The last offsets that MirrorMaker 2 stored; `null` if it never ran. */
-  async #readNoted(): Promise<Map<string, number> | null> {
-    const { target, flow } = this.#link;
+  async #readMm2Offsets(): Promise<Map<string, number> | null> {
+    const { target, flow } = this.#clients;
     const name = flow.names.mirrorMakerOffsets;
     await refresh(target, [name]);
     if (knownTopic(target, name) === null) return null;
-    const noted = new Map<string, number>();
+    const stored = new Map<string, number>();
     for await (const { key, value } of recordsOfTopic(target, name)) {
       const place = parsed(key)?.[1], offset = parsed(value)?.offset;
       if (place?.cluster !== flow.source.alias) continue;
-      if (typeof offset === "number") noted.set(partitionKey(place), offset);
-      else noted.delete(partitionKey(place));
+      if (typeof offset === "number") stored.set(partitionKey(place), offset);
+      else stored.delete(partitionKey(place));
     }
-    return noted;
+    return stored;
   }
 }
 
@@ -197,18 +196,18 @@ function parsed(bytes: Uint8Array | null) {
   }
 }
 
-function checked(map: OffsetMap, pair: Pair, copy: Span): OffsetMap {
-  if (!mayBeSameTopic(map.origin.sourceId, pair.topicId)) {
-    throw new DivergedError("it was recreated at the source", pair.copy);
+function checked(map: OffsetMap, mapping: TopicMapping, copy: Span): OffsetMap {
+  if (!mayBeSameTopic(map.origin.sourceId, mapping.topicId)) {
+    throw new DivergedError("it was recreated at the source", mapping.copy);
   }
   if (copy.end >= map.copyEnd) return map;
   throw new TopicStoppedError(
-    `${pair.copy} has lost records at the target; to mirror it again, delete ` +
+    `${mapping.copy} has lost records at the target; to mirror it again, delete ` +
       "it there",
   );
 }
 
-function foreign({ copy }: Pair): TopicStoppedError {
+function foreign({ copy }: TopicMapping): TopicStoppedError {
   return new TopicStoppedError(
     `${copy} is at the target already, with other records; delete it there, or leave the topic out`,
   );

@@ -1,209 +1,206 @@
 // Writes mirror topics with their own offsets, on any Kafka cluster. Each round is one
-// transaction: the records, and a ledger entry with their source and target offsets.
+// transaction: the records, and a state store entry with their source and target offsets.
 
 import { asError } from "../../../client/client_error.ts";
 import type { CompressionName } from "../../../platform/compress/codecs.ts";
 import type { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { BatchWriter, Delivery } from "./batch_writer.ts";
 import { committedOf } from "../../../client/batches/batch_views.ts";
-import { type Entry, type Ledger, recordOf } from "../offsets/ledger.ts";
-import { type Link, mapAtOnce } from "../link.ts";
+import { type Entry, recordOf, type StateStore } from "../state_store.ts";
+import { type FlowClients, mapAtOnce } from "../clients.ts";
 import type { OffsetSync } from "../offsets/mm2_records.ts";
 import { type OffsetMap, subjectOf } from "../offsets/offset_map.ts";
 import type { RateLimit } from "../rate_limit.ts";
 import { batchesOf } from "./producing.ts";
 import { type Pack, repack } from "../../../client/batches/repack.ts";
 import { Resumption } from "./resumption.ts";
-import type { Pair, Piece, Sink, Track, Troubles } from "../source/track.ts";
-import { Outdated, Promoted, TopicStoppedError } from "../topic_errors.ts";
+import type {
+  FetchedBatches,
+  MirroredPartition,
+  Sink,
+  TopicMapping,
+} from "../partition.ts";
+import { Promoted, StaleState, TopicStoppedError } from "../topic_errors.ts";
 import { refresh } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { becomeWriter, transactionalIdOf } from "./writers.ts";
 
-interface MappedTrack extends Track {
+interface MappedPartition extends MirroredPartition {
   readonly map: OffsetMap;
 }
 
 interface Load {
-  readonly piece: Piece<MappedTrack>;
+  readonly fetched: FetchedBatches<MappedPartition>;
   readonly packs: readonly Pack[];
   readonly delivery: Delivery;
 }
 
-interface TranslatingParts {
-  readonly link: Link;
-  readonly ledger: Ledger;
-  readonly pace: RateLimit;
-  /** Names a writer that works beside the process to which the share is assigned. */
+interface SinkContext {
+  readonly clients: FlowClients;
+  readonly store: StateStore;
+  readonly rateLimit: RateLimit;
+  /** Names a writer that works beside the process to which the shard is assigned. */
   readonly guest?: string;
   /** Called with the last record of each batch that is safely written. */
   readonly onSync?: (sync: OffsetSync) => void;
-  readonly onNoTransactions?: (why: Error) => void;
+  readonly onNoTransactions?: () => void;
 }
 
-export class TranslatingSink implements Sink<MappedTrack> {
+export class TranslatingSink implements Sink<MappedPartition> {
   readonly isCommittedOnly = true;
-  readonly gatherMs = 100;
-  readonly #parts: TranslatingParts;
+  readonly lingerMs = 100;
+  readonly #context: SinkContext;
   readonly #transactionalId: string;
   readonly #writer: BatchWriter;
   #hasBegun = false;
 
-  constructor(parts: TranslatingParts) {
-    this.#parts = parts;
-    this.#transactionalId = transactionalIdOf(
-      parts.link.flow,
-      parts.ledger,
-      parts.guest,
-    );
-    this.#writer = new BatchWriter(
-      parts.link.target,
-      this.#transactionalId,
-    );
+  constructor(context: SinkContext) {
+    const { clients, store, guest } = this.#context = context;
+    this.#transactionalId = transactionalIdOf(clients.flow, store, guest);
+    this.#writer = new BatchWriter(clients.target, this.#transactionalId);
   }
 
-  async open(pairs: readonly Pair[]): Promise<(MappedTrack[] | Error)[]> {
-    const { link, ledger, onNoTransactions } = this.#parts;
+  async open(
+    mappings: readonly TopicMapping[],
+  ): Promise<(MappedPartition[] | Error)[]> {
+    const { clients, store, onNoTransactions } = this.#context;
     if (!this.#hasBegun) {
-      await refresh(link.target, [ledger.place.topic]);
-      const why = await this.#writer.begin();
-      if (why !== null) onNoTransactions?.(why);
+      await refresh(clients.target, [store.place.topic]);
+      if (!await this.#writer.initTransactions()) onNoTransactions?.();
       this.#hasBegun = true;
     }
     const deletions = await becomeWriter(
-      link,
-      ledger,
-      pairs.map(({ topic }) => topic),
+      clients,
+      store,
+      mappings.map(({ topic }) => topic),
       this.#transactionalId,
     );
-    const resumption = new Resumption(link, ledger);
+    const resumption = new Resumption(clients, store);
+    const openTopic = async (mapping: TopicMapping) =>
+      mappedPartitions(mapping, await resumption.mapsOf(mapping));
     const opened = await mapAtOnce(
-      pairs,
-      (pair) =>
-        resumption.mapsOf(pair).then(
-          (maps) =>
-            [...maps].map(([partition, map]) => trackOf(pair, partition, map)),
-          asError,
-        ),
+      mappings,
+      (each) => openTopic(each).catch(asError),
     );
     // Recorded before the first record, so that the leftovers of an aborted round are not
     // mistaken for another writer's.
-    const tracks = opened.flatMap((each) => each instanceof Error ? [] : each);
-    if (tracks.length > 0) {
-      await this.#writer.include([new Delivery(ledger.place, [])]);
-      await this.#commit(tracks, deletions);
+    const partitions = opened.flatMap((each) =>
+      each instanceof Error ? [] : each
+    );
+    if (partitions.length > 0) {
+      await this.#writer.include([new Delivery(store.place, [])]);
+      await this.#commit(partitions, deletions);
     }
     return opened;
   }
 
   async write(
-    pieces: readonly Piece<MappedTrack>[],
-  ): Promise<Troubles<MappedTrack>> {
-    const { ledger, pace, onSync } = this.#parts;
-    const troubles: Troubles<MappedTrack> = new Map();
-    const loads = pieces.flatMap((piece) => {
+    fetches: readonly FetchedBatches<MappedPartition>[],
+  ): Promise<Map<MappedPartition, Error>> {
+    const { store, rateLimit, onSync } = this.#context;
+    const errors = new Map<MappedPartition, Error>();
+    const loads = fetches.flatMap((fetched) => {
       try {
-        return [this.#loadOf(piece)];
+        return [this.#loadOf(fetched)];
       } catch (error) {
-        troubles.set(
-          piece.track,
-          new TopicStoppedError(
-            `partition ${piece.track.partition}: ${asError(error).message}`,
-          ),
-        );
+        const { partition } = fetched.partition, { message } = asError(error);
+        const why = `partition ${partition}: ${message}`;
+        errors.set(fetched.partition, new TopicStoppedError(why));
         return [];
       }
     });
     const deliveries = loads.map(({ delivery }) => delivery).filter((
       { batches },
     ) => batches.length > 0);
-    await pace.pay(
-      sum(
-        deliveries.flatMap(({ batches }) =>
-          batches.map(({ length }) => length)
-        ),
-      ),
-    );
-    await this.#writer.include([...deliveries, new Delivery(ledger.place, [])]);
+    const sent = deliveries.flatMap(({ batches }) => batches);
+    await rateLimit.throttle(sum(sent.map(({ length }) => length)));
+    await this.#writer.include([...deliveries, new Delivery(store.place, [])]);
     await this.#writer.send(deliveries);
     const syncs = loads.flatMap(noteWritten);
-    await this.#commit(loads.map(({ piece }) => piece.track));
+    await this.#commit(loads.map(({ fetched }) => fetched.partition));
     for (const sync of syncs) onSync?.(sync);
     for (const load of loads) {
       const { rejection } = load.delivery;
       if (rejection !== null) {
-        troubles.set(load.piece.track, rejected(load, rejection));
+        errors.set(load.fetched.partition, rejected(load, rejection));
       }
     }
-    return troubles;
+    return errors;
   }
 
-  async verify(tracks: readonly MappedTrack[]): Promise<Troubles<MappedTrack>> {
-    const { ledger } = this.#parts;
-    await ledger.read();
-    const promoted = tracks.filter(({ topic }) =>
-      ledger.promotedOffsets(topic) !== null
+  async verify(
+    partitions: readonly MappedPartition[],
+  ): Promise<Map<MappedPartition, Error>> {
+    const { store } = this.#context;
+    await store.read();
+    const promoted = partitions.filter(({ topic }) =>
+      store.promotedOffsets(topic) !== null
     );
-    return new Map(promoted.map((track) => [track, new Promoted()]));
+    return new Map(promoted.map((partition) => [partition, new Promoted()]));
   }
 
-  #loadOf(piece: Piece<MappedTrack>): Load {
-    const { track: { pair, partition }, batches, aborted, from } = piece;
+  #loadOf(fetched: FetchedBatches<MappedPartition>): Load {
+    const { partition: { mapping, partition }, batches, aborted, from } =
+      fetched;
     const packs = repack(committedOf(batches, aborted), {
       from,
-      maxBytes: pair.maxBatchBytes,
-      compression: this.#parts.link.flow.config.compression as CompressionName,
+      maxBytes: mapping.maxBatchBytes,
+      compression: this.#context.clients.flow.config
+        .compression as CompressionName,
     });
     return {
-      piece,
+      fetched,
       packs,
       delivery: new Delivery(
-        { topic: pair.copy, partition },
+        { topic: mapping.copy, partition },
         packs.map(({ batch }) => batch),
       ),
     };
   }
 
   async #commit(
-    tracks: readonly MappedTrack[],
+    partitions: readonly MappedPartition[],
     entries: readonly Entry[] = [],
   ): Promise<void> {
-    const { link, ledger } = this.#parts;
-    const records = tracks.flatMap((track) =>
-      track.map.takeChanges(subjectOf(track))
+    const { clients, store } = this.#context;
+    const records = partitions.flatMap((partition) =>
+      partition.map.takeChanges(subjectOf(partition))
     ).concat(entries).map(recordOf);
     const notes = new Delivery(
-      ledger.place,
-      batchesOf(records, link.host.clock.wallMs()),
+      store.place,
+      batchesOf(records, clients.host.clock.wallMs()),
     );
     await this.#writer.send([notes]);
     if (notes.rejection !== null) throw notes.rejection;
     await this.#writer.commit();
-    for (const track of tracks) track.position = track.map.position;
+    for (const each of partitions) each.position = each.map.position;
   }
 }
 
-function trackOf(pair: Pair, partition: number, map: OffsetMap): MappedTrack {
-  return {
-    topic: pair.topic,
+function mappedPartitions(
+  mapping: TopicMapping,
+  maps: ReadonlyMap<number, OffsetMap>,
+): MappedPartition[] {
+  return [...maps].map(([partition, map]) => ({
+    topic: mapping.topic,
     partition,
-    pair,
+    mapping,
     map,
     position: map.position,
-    seam: map.seam,
+    lastBatch: map.lastBatch,
     sourceEnd: -1,
     translate(offset) {
       return map.inCopy(Math.min(offset, this.position))?.offset ?? null;
     },
-  };
+  }));
 }
 
 /** Adds the written records to the offset map. */
-function noteWritten({ piece, packs, delivery }: Load): OffsetSync[] {
-  const { topic, partition, map } = piece.track;
+function noteWritten({ fetched, packs, delivery }: Load): OffsetSync[] {
+  const { topic, partition, map } = fetched.partition;
   const syncs = delivery.offsets.map((offset, index) => {
     if (offset < map.copyEnd) {
-      throw new Outdated(
+      throw new StaleState(
         `${delivery.topic} has lost records, or was recreated`,
       );
     }
@@ -218,7 +215,7 @@ function noteWritten({ piece, packs, delivery }: Load): OffsetSync[] {
       downstream: offset - 1,
     };
   });
-  if (delivery.rejection === null) map.moveTo(piece.next, piece.seam);
+  if (delivery.rejection === null) map.moveTo(fetched.next, fetched.lastBatch);
   return syncs;
 }
 

@@ -1,5 +1,10 @@
-// Reads source partitions with one long poll per leader, one response ahead of the
-// writer.
+// Fetches the source's partitions for a copier, with one long poll for each leader.
+//
+//   sendFetches ─► #fetch ─► FetchPosition, for each partition ─► #completed ─► poll
+//
+// `poll` sends the next fetches before it returns. The source is thus read while the sink
+// writes, but at most one response ahead. After a retriable error, the reader refreshes its
+// metadata and fetches again. After any other error, it drops the partition and reports that.
 
 import { MIB } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
@@ -8,12 +13,12 @@ import { FetchSession } from "../../../client/consumer/fetch_session.ts";
 import { leaderOf } from "../../../client/leader_calls.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
-import { Alarm } from "../alarm.ts";
-import { Cursor } from "./cursor.ts";
-import { mapAtOnce } from "../link.ts";
+import { Sleeper } from "../sleeper.ts";
+import { FetchPosition } from "./fetch_position.ts";
+import { mapAtOnce } from "../clients.ts";
 import type { RateLimit } from "../rate_limit.ts";
-import type { Piece, Track, Troubles } from "./track.ts";
-import { explained, isPassing } from "../topic_errors.ts";
+import type { FetchedBatches, MirroredPartition } from "../partition.ts";
+import { explained, isRetriable } from "../topic_errors.ts";
 import { refresh } from "../../../client/topic_lookups.ts";
 import {
   fetchPartitions,
@@ -22,232 +27,223 @@ import {
   type PartitionData,
 } from "../../transfer/fetch_partitions.ts";
 
-const WAIT_MS = 500;
-const RETRY_MS = 200;
+const FETCH_WAIT_MS = 500;
+const BACKOFF_MS = 200;
 const RESPONSE_MAX_BYTES = 2 * MIB;
 
-interface Leader {
-  readonly id: number;
-  readonly session: FetchSession;
-  isBusy: boolean;
-  askedMs: number;
-  maxBytes: number;
+/** A source broker that leads some of the partitions. */
+class Leader {
+  readonly session = new FetchSession();
+  /** It has a fetch that is in flight, or that `poll` has not returned yet. */
+  isBusy = false;
+  /** The time and the size limit of the last fetch, which decide the next limit. */
+  sentMs = -Infinity;
+  maxBytes = 0;
+
+  constructor(readonly id: number) {}
 }
 
-interface Reading<T extends Track> {
-  readonly pieces: Piece<T>[];
-  readonly troubles: Troubles<T>;
+/** One Fetch request, and its outcome. */
+class Fetch {
+  /** Omits the partitions whose position has not moved, unless they have an error that is not retriable. */
+  readonly results = new Map<MirroredPartition, FetchedBatches | Error>();
+  /** Why the whole request failed. */
+  error: Error | null = null;
+  needsMetadata = false;
+
+  constructor(readonly leader: Leader, readonly positions: FetchPosition[]) {}
+
+  fail(position: FetchPosition, error: Error): void {
+    position.needsValidation = true;
+    this.needsMetadata = true;
+    if (isRetriable(error) || isTransient(error)) return;
+    const reported = explained(error, "cannot read it at the source");
+    this.results.set(position.partition, reported);
+  }
+}
+
+interface Polled {
+  /** At most one for each partition. */
+  readonly fetches: FetchedBatches[];
+  /** The partitions that are no longer read. */
+  readonly errors: Map<MirroredPartition, Error>;
   /** By broker id, why it has not responded; `null` if it has. */
   readonly leaders: Map<number, Error | null>;
 }
 
-interface Result<T extends Track> {
-  readonly leader: Leader;
-  readonly cursors: readonly Cursor<T>[];
-  readonly outcomes: Map<T, Piece<T> | Error>;
-  failure?: Error;
-}
-
-export class SourceReader<T extends Track> {
+export class SourceReader {
   readonly #source: Admin;
-  readonly #pace: RateLimit;
+  readonly #rateLimit: RateLimit;
   readonly #isCommittedOnly: boolean;
-  readonly #alarm: Alarm;
-  /** The partition that most recently had records comes last. */
-  readonly #cursors = new Map<T, Cursor<T>>();
+  readonly #sleeper: Sleeper;
+  /** In the order of requests. A partition that had records moves to the end, so that none starves. */
+  readonly #positions = new Map<MirroredPartition, FetchPosition>();
   readonly #leaders = new Map<number, Leader>();
-  #results: Result<T>[] = [];
-  #learning: Promise<void> | null = null;
+  readonly #completed: Fetch[] = [];
+  #refreshing: Promise<void> | null = null;
 
-  constructor(source: Admin, pace: RateLimit, isCommittedOnly: boolean) {
+  constructor(source: Admin, rateLimit: RateLimit, isCommittedOnly: boolean) {
     this.#source = source;
-    this.#pace = pace;
+    this.#rateLimit = rateLimit;
     this.#isCommittedOnly = isCommittedOnly;
-    this.#alarm = new Alarm(source.cluster.host.clock);
+    this.#sleeper = new Sleeper(source.cluster.host.clock);
   }
 
-  add(track: T): void {
-    this.#cursors.set(track, new Cursor(this.#source, track));
-    this.wake();
+  add(partition: MirroredPartition): void {
+    this.#positions.set(partition, new FetchPosition(this.#source, partition));
+    this.wakeUp();
   }
 
-  has(track: T): boolean {
-    return this.#cursors.has(track);
+  has(partition: MirroredPartition): boolean {
+    return this.#positions.has(partition);
   }
 
-  get tracks(): T[] {
-    return [...this.#cursors.keys()];
+  get partitions(): MirroredPartition[] {
+    return [...this.#positions.keys()];
   }
 
-  drop(track: Track): void {
-    this.#cursors.delete(track as T);
+  drop(partition: MirroredPartition): void {
+    this.#positions.delete(partition);
   }
 
-  wake(): void {
-    this.#alarm.ring();
+  wakeUp(): void {
+    this.#sleeper.wakeUp();
   }
 
-  /** Returns the fetched data, at most one piece per partition; waits a while if there is none. */
-  async poll(): Promise<Reading<T>> {
-    if (this.#results.length === 0) await this.#alarm.sleep(2 * WAIT_MS);
-    const reading: Reading<T> = {
-      pieces: [],
-      troubles: new Map(),
-      leaders: new Map(),
-    };
-    for (
-      const { leader, cursors, outcomes, failure } of this.#results.splice(0)
-    ) {
+  /** Returns the results of the completed fetches; waits a while if there are none. */
+  async poll(): Promise<Polled> {
+    const completed = this.#completed;
+    if (completed.length === 0) await this.#sleeper.sleep(2 * FETCH_WAIT_MS);
+    const all: Polled = { fetches: [], errors: new Map(), leaders: new Map() };
+    for (const { leader, positions, results, error } of completed.splice(0)) {
+      all.leaders.set(leader.id, error);
       leader.isBusy = false;
-      reading.leaders.set(leader.id, failure ?? null);
-      for (const cursor of cursors) cursor.isBusy = false;
-      for (const [track, outcome] of outcomes) {
-        const cursor = this.#cursors.get(track);
-        if (!this.#cursors.delete(track)) continue;
-        if (outcome instanceof Error) {
-          reading.troubles.set(track, outcome);
-        } else {
-          this.#cursors.set(track, cursor!);
-          reading.pieces.push(outcome);
+      for (const position of positions) position.isBusy = false;
+      for (const [partition, result] of results) {
+        const position = this.#positions.get(partition);
+        if (position === undefined) continue; // Dropped during the fetch.
+        this.drop(partition);
+        if (result instanceof Error) all.errors.set(partition, result);
+        else {
+          // Adding it again moves it to the end.
+          this.#positions.set(partition, position);
+          all.fetches.push(result);
         }
       }
     }
-    this.askLeaders();
-    return reading;
+    this.sendFetches();
+    return all;
   }
 
-  /** Sends a request to each leader that has none in progress. */
-  askLeaders(): void {
+  /** Sends a fetch to each leader that is not busy. */
+  sendFetches(): void {
     const { cluster } = this.#source;
     if (cluster.isClosed) return;
-    const free = [...this.#cursors.values()].filter(({ isBusy }) => !isBusy);
-    for (
-      const [id, cursors] of Map.groupBy(
-        free,
-        ({ track }) => leaderOf(cluster, track),
-      )
-    ) {
+    const byLeader = Map.groupBy(
+      this.#positions.values().filter(({ isBusy }) => !isBusy),
+      ({ partition }) => leaderOf(cluster, partition),
+    );
+    for (const [id, positions] of byLeader) {
       if (typeof id !== "number") {
-        void this.#learnLeaders();
+        // These partitions have no known leader.
+        this.#refreshing ??= this.#refreshMetadata();
         continue;
       }
-      const leader = this.#leaders.get(id) ??
-        {
-          id,
-          session: new FetchSession(),
-          isBusy: false,
-          askedMs: -Infinity,
-          maxBytes: 0,
-        };
+      const leader = this.#leaders.get(id) ?? new Leader(id);
       this.#leaders.set(id, leader);
-      if (!leader.isBusy) {
-        void this.#ask({ leader, cursors, outcomes: new Map() });
-      }
+      if (!leader.isBusy) void this.#fetch(new Fetch(leader, positions));
     }
   }
 
-  #learnLeaders(): Promise<void> {
-    const learn = async () => {
-      const topics = new Set(
-        [...this.#cursors.keys()].map(({ topic }) => topic),
-      );
-      // Unreachable brokers are reported by the flow's own checks of the source.
-      await refresh(this.#source, [...topics]).catch(() => {});
-      const { cluster } = this.#source;
-      if (!cluster.isClosed) await sleep(cluster.host.clock, RETRY_MS);
-      this.#learning = null;
-      this.wake();
-    };
-    return this.#learning ??= learn();
-  }
-
-  async #ask(reply: Result<T>): Promise<void> {
-    const { leader, cursors, outcomes } = reply;
+  /** Runs a fetch, and leaves its outcome for `poll`. Never rejects. */
+  async #fetch(fetch: Fetch): Promise<void> {
+    const { leader, positions } = fetch;
     leader.isBusy = true;
-    for (const cursor of cursors) cursor.isBusy = true;
-    let hasFailed = false;
-    const fail = (cursor: Cursor<T>, error: Error) => {
-      hasFailed = cursor.isInDoubt = true;
-      if (!isPassing(error) && !isTransient(error)) {
-        outcomes.set(
-          cursor.track,
-          explained(error, "cannot read it at the source"),
-        );
-      }
-    };
+    for (const position of positions) position.isBusy = true;
     try {
       await mapAtOnce(
-        await this.#fetch(leader, cursors),
-        async ([cursor, data]) => {
-          try {
-            const piece = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
-              ? await cursor.findPlace()
-              : cursor.take(data, this.#isCommittedOnly);
-            if (piece !== null) outcomes.set(cursor.track, piece);
-          } catch (error) {
-            if (isUnreadable(error)) {
-              await cursor.onUnreadable(error).catch((error) =>
-                fail(cursor, asError(error))
-              );
-            }
-            fail(cursor, asError(error));
-          }
-        },
+        await this.#send(fetch),
+        ([position, data]) => this.#onResponse(fetch, position, data),
       );
     } catch (error) {
       leader.session.failed();
-      reply.failure = asError(error);
-      for (const cursor of cursors) fail(cursor, reply.failure);
+      fetch.error = asError(error);
+      for (const position of positions) fetch.fail(position, fetch.error);
     }
-    if (hasFailed) await this.#learnLeaders();
-    this.#results.push(reply);
-    this.wake();
+    if (fetch.needsMetadata) {
+      await (this.#refreshing ??= this.#refreshMetadata());
+    }
+    this.#completed.push(fetch);
+    this.wakeUp();
   }
 
-  async #fetch(
-    leader: Leader,
-    cursors: readonly Cursor<T>[],
-  ): Promise<[Cursor<T>, PartitionData][]> {
-    const { cluster } = this.#source;
-    const wanted = cursors.map((cursor) => cursor.wanted());
-    // A fetch session omits partitions that it already knows.
-    if (cursors.some(({ track }) => track.sourceEnd < 0)) {
-      leader.session.failed();
+  /** @returns The partitions in the response. A fetch session omits those that have not changed. */
+  async #send(
+    { leader, positions }: Fetch,
+  ): Promise<[FetchPosition, PartitionData][]> {
+    const { cluster } = this.#source, { id, session } = leader;
+    const wanted = positions.map((position) => position.nextFetch());
+    // Start a new session, which is sure to report the end offset of a partition that was just opened.
+    if (positions.some((each) => each.partition.sourceEnd < 0)) {
+      session.failed();
     }
     const limits = {
-      maxWaitMs: WAIT_MS,
-      maxBytes: this.#resize(leader),
+      maxWaitMs: FETCH_WAIT_MS,
+      maxBytes: this.#nextMaxBytes(leader),
       isCommittedOnly: this.#isCommittedOnly,
     };
-    const results = await fetchPartitions(
-      cluster,
-      leader.id,
-      wanted,
-      limits,
-      leader.session,
-    );
-    const found: [Cursor<T>, PartitionData][] = [];
+    const results = await fetchPartitions(cluster, id, wanted, limits, session);
+    const found: [FetchPosition, PartitionData][] = [];
     let byteCount = 0;
     for (const [index, data] of results.entries()) {
-      if (data !== undefined) found.push([cursors[index], data]);
+      if (data !== undefined) found.push([positions[index], data]);
       byteCount += data?.records?.length ?? 0;
     }
     const hadSpace = byteCount < limits.maxBytes / 2;
-    for (const [index, cursor] of cursors.entries()) {
-      // A fetch session omits a partition whose empty result has not changed.
+    for (const [index, position] of positions.entries()) {
       const { errorCode = ErrorCode.NONE, records } = results[index] ?? {};
       if (errorCode !== ErrorCode.NONE || records?.length) continue;
-      if (cursor.isStalled(hadSpace)) await cursor.reportReadFailure(null);
+      if (position.isStalled(hadSpace)) await position.reportReadFailure(null);
     }
-    await this.#pace.pay(byteCount);
+    await this.#rateLimit.throttle(byteCount);
     return found;
   }
 
-  #resize(leader: Leader): number {
+  async #onResponse(
+    fetch: Fetch,
+    position: FetchPosition,
+    data: PartitionData,
+  ): Promise<void> {
+    const fail = (error: unknown) => fetch.fail(position, asError(error));
+    try {
+      const fetched = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
+        ? await position.handleOutOfRange()
+        : position.onResponse(data, this.#isCommittedOnly);
+      if (fetched !== null) fetch.results.set(position.partition, fetched);
+    } catch (error) {
+      if (isUnreadable(error)) await position.onUnreadable(error).catch(fail);
+      fail(error);
+    }
+  }
+
+  /** A response has at most an eighth of a second's bytes under the rate limit. */
+  #nextMaxBytes(leader: Leader): number {
     const nowMs = this.#source.cluster.host.clock.monotonicMs();
-    const lastMs = nowMs - leader.askedMs;
-    leader.askedMs = nowMs;
-    const most = Math.min(RESPONSE_MAX_BYTES, this.#pace.bytesPerSecond / 8);
-    return leader.maxBytes = nextFetchBytes(leader.maxBytes, lastMs, most);
+    const lastMs = nowMs - leader.sentMs;
+    leader.sentMs = nowMs;
+    const { bytesPerSecond } = this.#rateLimit;
+    const limit = Math.min(RESPONSE_MAX_BYTES, bytesPerSecond / 8);
+    return leader.maxBytes = nextFetchBytes(leader.maxBytes, lastMs, limit);
+  }
+
+  /** Finds the current leaders, and backs off. Its callers share one run, in `#refreshing`. */
+  async #refreshMetadata(): Promise<void> {
+    const { cluster } = this.#source;
+    const topics = new Set(this.partitions.map(({ topic }) => topic));
+    // Unreachable brokers are reported by the flow's own checks of the source.
+    await refresh(this.#source, [...topics]).catch(() => {});
+    if (!cluster.isClosed) await sleep(cluster.host.clock, BACKOFF_MS);
+    this.#refreshing = null;
+    this.wakeUp();
   }
 }

@@ -61,8 +61,8 @@ func deleteTopic(admin *kgo.Client) {
 type load struct {
 	producers, consumers []*kgo.Client
 	isClosed             atomic.Bool
-	// Records and batches so far.
-	sent, received, batches, backlogRead atomic.Int64
+	// Records, batches and acknowledged produce requests so far.
+	sent, received, batches, requests, backlogRead atomic.Int64
 
 	mutex sync.Mutex
 	// From when a record was due until a consumer had it.
@@ -71,6 +71,12 @@ type load struct {
 
 func (l *load) OnProduceBatchWritten(kgo.BrokerMetadata, string, int32, kgo.ProduceBatchMetrics) {
 	l.batches.Add(1)
+}
+
+func (l *load) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, e2e kgo.BrokerE2E) {
+	if key == kmsg.Produce.Int16() && e2e.Err() == nil {
+		l.requests.Add(1)
+	}
 }
 
 // Returns when the group is stable.

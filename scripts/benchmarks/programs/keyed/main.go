@@ -33,6 +33,7 @@ var (
 	topicConfig    = flag.String("config", "", "a topic config, as NAME=VALUE")
 	backlogCount   = flag.Int("backlog", 0, "records written first, which another consumer then reads again and again")
 	countsSyscalls = flag.Bool("syscalls", false, "counts the brokers' system calls with perf, which costs CPU time")
+	countsSyncs    = flag.Bool("syncs", false, "counts the brokers' sync calls with perf, and their wake-ups")
 
 	ctx   = context.Background()
 	topic = fmt.Sprint("keyed-", time.Now().UnixNano())

@@ -1,7 +1,7 @@
 // Header of every request and of every response.
 //
 // Which version of a header goes with which version of a message is in
-// apis.ts.
+// api_keys.ts.
 //
 // Source: Kafka protocol guide; KIP-482.
 

@@ -1,21 +1,26 @@
-// One share of a flow's topics while this process owns it: which topics are being
-// mirrored, by which copier, and which are waiting for a retry.
+// One shard of a flow's topics while this process owns it. Twice a second, it opens the topics
+// that are not being mirrored and hands them to a copier; a topic that is stopped gets a backoff.
 
 import { ERROR, INFO, WARN } from "../../platform/logging/logger.ts";
-import { Alarm } from "./alarm.ts";
+import { Sleeper } from "./sleeper.ts";
 import { Copier } from "./copier.ts";
 import { DeletedTopicEntries } from "./deleted_topics.ts";
 import { ExactSink } from "./sink/exact_sink.ts";
-import { Ledger } from "./offsets/ledger.ts";
-import type { Link } from "./link.ts";
+import { StateStore } from "./state_store.ts";
+import type { FlowClients } from "./clients.ts";
 import type { OffsetSync } from "./offsets/mm2_records.ts";
 import { HEARTBEATS } from "./names.ts";
 import type { RateLimit } from "./rate_limit.ts";
-import { Pairing } from "./pairing.ts";
-import type { Pair, Sink, Track } from "./source/track.ts";
+import { TopicMapper } from "./topic_mapper.ts";
+import {
+  keepsOffsets,
+  type MirroredPartition,
+  type Sink,
+  type TopicMapping,
+} from "./partition.ts";
 import { TranslatingSink } from "./sink/translating_sink.ts";
 import { FailedPartitions } from "./failed_partitions.ts";
-import { DivergedError, isPassing, Promoted } from "./topic_errors.ts";
+import { DivergedError, isRetriable, Promoted } from "./topic_errors.ts";
 import type { FlowLog } from "./flow_log.ts";
 import { OffsetAt } from "../../client/list_offsets.ts";
 import { knownTopic, listOffsetsAt } from "../../client/topic_lookups.ts";
@@ -23,119 +28,111 @@ import { type Member, selectionOf } from "./membership.ts";
 
 const TICK_MS = 500;
 /** The minimum delay before a stopped topic is retried. */
-const REST_MS = 3000;
+const BACKOFF_MS = 3000;
 /** Retries of stopped topics take at most this fraction of the time. */
-const TRYING_PART = 0.1;
+const RETRY_FRACTION = 0.1;
 const SEEN_MS = 2000;
 const FINISH_MS = 2000;
 const TOPICS_AT_ONCE = 50;
 
-interface ShareParts {
-  readonly link: Link;
-  readonly pace: RateLimit;
-  readonly voice: FlowLog;
-  /**
-   * The topics of a share, as the source last reported; `null` while a cluster is
-   * unreachable.
-   */
-  readonly wanted: (share: number) => readonly string[] | null;
+interface ShardContext {
+  readonly clients: FlowClients;
+  readonly rateLimit: RateLimit;
+  readonly log: FlowLog;
+  /** The topics of a shard, as the source last reported; `null` while a cluster is unreachable. */
+  readonly wanted: (shard: number) => readonly string[] | null;
   readonly members: () => readonly Member[];
   /** Whether the target had a topic so recently that its users may be recreating it. */
   readonly existedRecently: (name: string) => boolean;
   /** When the source last responded, by the wall clock. */
-  readonly heardMs: () => number;
+  readonly lastSeenMs: () => number;
   readonly onSync: (sync: OffsetSync) => void;
 }
 
-export class Share {
+export class Shard {
   readonly #index: number;
   readonly #selection: string;
-  readonly #parts: ShareParts;
-  readonly ledger: Ledger;
-  readonly #pairing: Pairing;
+  readonly #context: ShardContext;
+  readonly store: StateStore;
+  readonly #mapper: TopicMapper;
   readonly #deletedEntries: DeletedTopicEntries;
-  readonly #alarm: Alarm;
+  readonly #sleeper: Sleeper;
   /** Keyed by whether their mirror topics preserve offsets. */
   readonly #copiers = new Map<boolean, Copier>();
   /** Topic errors that have not been logged and recorded yet. */
-  readonly #troubles = new Map<string, Error>();
-  readonly #resting = new Map<
+  readonly #topicErrors = new Map<string, Error>();
+  readonly #backoffs = new Map<
     string,
     { readonly untilMs: number; readonly why: string }
   >();
   /** The starting positions of topics, kept until they make progress. */
   readonly #onTrial = new Map<string, readonly number[]>();
   readonly #failed: FailedPartitions;
-  #tryingMs = 0;
+  #openingMs = 0;
   #seenMs = -Infinity;
   #isClosed = false;
 
-  /** @param isGuest The group has assigned the share to a process with another selection. */
-  constructor(index: number, readonly isGuest: boolean, parts: ShareParts) {
-    const { link } = parts;
+  /** @param isGuest The group has assigned the shard to a process with another selection. */
+  constructor(index: number, readonly isGuest: boolean, context: ShardContext) {
+    const { clients, log, existedRecently } = this.#context = context;
+    const { host: { clock }, flow, target } = clients;
     this.#index = index;
-    this.#selection = selectionOf(link.flow);
-    this.#parts = parts;
-    this.ledger = new Ledger(link.target, link.flow.names.ledger, index);
-    this.#pairing = new Pairing(
-      link,
-      this.ledger,
-      parts.voice,
-      parts.existedRecently,
-    );
-    this.#deletedEntries = new DeletedTopicEntries(link, this.ledger);
-    this.#failed = new FailedPartitions(
-      link.host.clock,
-      this.ledger,
-      parts.voice,
-    );
-    this.#alarm = new Alarm(link.host.clock);
+    this.#selection = selectionOf(flow);
+    this.store = new StateStore(target, flow.names.stateTopic, index);
+    this.#mapper = new TopicMapper(clients, this.store, log, existedRecently);
+    this.#deletedEntries = new DeletedTopicEntries(clients, this.store);
+    this.#failed = new FailedPartitions(clock, this.store, log);
+    this.#sleeper = new Sleeper(clock);
     void this.#run();
   }
 
   /** The topics that are currently being mirrored. */
-  get topics(): Map<string, readonly Track[]> {
+  get topics(): Map<string, readonly MirroredPartition[]> {
     return new Map(
       [...this.#copiers.values()].flatMap(({ topics }) => [...topics]),
     );
   }
 
-  wake(): void {
-    this.#alarm.ring();
+  wakeUp(): void {
+    this.#sleeper.wakeUp();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.wake();
+    this.wakeUp();
     await Promise.all(
       [...this.#copiers.values()].map((copier) => copier.finish(FINISH_MS)),
     );
   }
 
+  /** Log lines call a shard a share, and scripts may match them. */
   get #subject(): string {
     return `share ${this.#index}`;
   }
 
+  #logFailure(error: unknown): void {
+    if (!this.#isClosed) this.#context.log.failed(this.#subject, error);
+  }
+
   #nowMs(): number {
-    return this.#parts.link.host.clock.monotonicMs();
+    return this.#context.clients.host.clock.monotonicMs();
   }
 
   async #run(): Promise<void> {
-    const { voice, wanted } = this.#parts;
     while (!this.#isClosed) {
       try {
-        const topics = wanted(this.#index);
-        if (topics !== null) await this.#tend(await this.#claim(topics));
+        const topics = this.#context.wanted(this.#index);
+        if (topics !== null) await this.#reconcile(await this.#claim(topics));
       } catch (error) {
-        if (!this.#isClosed) voice.failed(this.#subject, error);
+        this.#logFailure(error);
       }
-      if (!this.#isClosed) await this.#alarm.sleep(TICK_MS);
+      if (!this.#isClosed) await this.#sleeper.sleep(TICK_MS);
     }
   }
 
   /** Claims and returns the topics that no process with another selection mirrors. */
   async #claim(topics: readonly string[]): Promise<string[]> {
-    const { members, voice, link } = this.#parts;
+    const { members, log, clients } = this.#context;
     const others = new Set(
       members().map(({ selection }) => selection).filter((each) =>
         each !== null && each !== this.#selection
@@ -143,47 +140,44 @@ export class Share {
     );
     if (
       topics.some((topic) =>
-        others.size > 0 || this.ledger.owner(topic) !== this.#selection
+        others.size > 0 || this.store.owner(topic) !== this.#selection
       )
-    ) await this.ledger.read();
+    ) await this.store.read();
     const { own = [], taken = [] } = Object.groupBy(
       topics,
-      (topic) => others.has(this.ledger.owner(topic)) ? "taken" : "own",
+      (topic) => others.has(this.store.owner(topic)) ? "taken" : "own",
     );
     for (const topic of taken) {
       for (const copier of this.#copiers.values()) copier.drop(topic);
-      if (link.flow.names.isOwnTopic(topic)) continue;
-      voice.sayOnce(
+      if (clients.flow.names.isOwnTopic(topic)) continue;
+      log.noteOnce(
         `${topic} is mirrored by a process with other --topics or --groups, whose settings apply until it stops`,
       );
     }
     // Records do not wait for a claim, because the target fences a second writer.
-    await this.ledger.setOwner(own, this.#selection).catch((error) => {
-      if (!this.#isClosed) voice.failed(this.#subject, error);
-    });
+    await this.store.setOwner(own, this.#selection)
+      .catch((error) => this.#logFailure(error));
     return own;
   }
 
-  async #tend(wanted: readonly string[]): Promise<void> {
-    // Retries do not wait for the ledger.
+  async #reconcile(wanted: readonly string[]): Promise<void> {
+    // Retries do not wait for the state store.
     await this.#failed.report(this.topics, (topic) => this.#onTrial.has(topic))
-      .catch((error) => {
-        if (!this.#isClosed) this.#parts.voice.failed(this.#subject, error);
-      });
+      .catch((error) => this.#logFailure(error));
     this.#dropChanged();
     const running = this.topics, beganMs = this.#nowMs();
     const due = wanted.filter((topic) =>
-      !running.has(topic) && !this.#troubles.has(topic) &&
-      (this.#resting.get(topic)?.untilMs ?? beganMs) <= beganMs
+      !running.has(topic) && !this.#topicErrors.has(topic) &&
+      (this.#backoffs.get(topic)?.untilMs ?? beganMs) <= beganMs
     );
     for (let at = 0; at < due.length; at += TOPICS_AT_ONCE) {
-      await this.#begin(due.slice(at, at + TOPICS_AT_ONCE));
+      await this.#open(due.slice(at, at + TOPICS_AT_ONCE));
     }
-    if (due.length > 0) this.#tryingMs = this.#nowMs() - beganMs;
+    if (due.length > 0) this.#openingMs = this.#nowMs() - beganMs;
     if (this.#isClosed) return;
-    for (const [topic, error] of this.#troubles) {
-      await this.#rest(topic, error);
-      this.#troubles.delete(topic);
+    for (const [topic, error] of this.#topicErrors) {
+      await this.#backOff(topic, error);
+      this.#topicErrors.delete(topic);
     }
     await this.#endTrials();
     await this.#noteSeen();
@@ -191,100 +185,96 @@ export class Share {
   }
 
   async #forgetDeleted(): Promise<void> {
-    const { link: { source }, voice } = this.#parts;
+    const { clients: { source }, log } = this.#context;
     const isDeleted = (topic: string) => knownTopic(source, topic) === null;
-    for (const topic of this.#resting.keys().filter(isDeleted)) {
-      this.#resting.delete(topic);
+    for (const topic of this.#backoffs.keys().filter(isDeleted)) {
+      this.#backoffs.delete(topic);
     }
     for (
-      const topic of this.ledger.ownedBy(this.#selection).filter(isDeleted)
+      const topic of this.store.ownedBy(this.#selection).filter(isDeleted)
     ) {
-      voice.forget(topic);
+      log.forget(topic);
     }
     await this.#deletedEntries.remove(this.#selection);
   }
 
   /** Topics that were expanded, deleted or recreated start over. So do those that retry a partition. */
   #dropChanged(): void {
-    const { source, target } = this.#parts.link;
+    const { source, target } = this.#context.clients;
     for (const copier of this.#copiers.values()) {
-      for (const [topic, tracks] of copier.topics) {
-        const [{ pair }] = tracks;
+      for (const [topic, partitions] of copier.topics) {
+        const [{ mapping }] = partitions;
         const original = knownTopic(source, topic);
-        const copy = knownTopic(target, pair.copy);
-        const isSame = original?.topicId === pair.topicId &&
-          original.partitions.length === pair.partitionCount &&
-          copy?.topicId === pair.copyId &&
+        const copy = knownTopic(target, mapping.copy);
+        const isSame = original?.topicId === mapping.topicId &&
+          original.partitions.length === mapping.partitionCount &&
+          copy?.topicId === mapping.copyId &&
           // A transaction with such a partition could not end.
           copy.partitions.every(({ partition, leader }) =>
-            leader >= 0 || pair.unwritable?.has(partition)
+            leader >= 0 || mapping.unwritable?.has(partition)
           );
-        if (!isSame || this.#failed.isDueForRetry(topic, tracks)) {
+        if (!isSame || this.#failed.isDueForRetry(topic, partitions)) {
           copier.drop(topic);
         }
       }
     }
   }
 
-  async #begin(topics: readonly string[]): Promise<void> {
-    const pairs: Pair[] = [];
-    for (const [index, pair] of (await this.#pairing.pair(topics)).entries()) {
-      if (pair instanceof Error) this.#troubles.set(topics[index], pair);
-      else pairs.push(pair);
+  async #open(topics: readonly string[]): Promise<void> {
+    const mappings: TopicMapping[] = [];
+    const results = await this.#mapper.mapTopics(topics);
+    for (const [index, result] of results.entries()) {
+      if (result instanceof Error) this.#topicErrors.set(topics[index], result);
+      else mappings.push(result);
     }
-    for (
-      const [keepsOffsets, own] of Map.groupBy(
-        pairs,
-        ({ mark }) => mark !== null,
-      )
-    ) {
+    for (const [isExact, own] of Map.groupBy(mappings, keepsOffsets)) {
       if (this.#isClosed) return;
-      const copier = this.#copier(keepsOffsets);
+      const copier = this.#copier(isExact);
       await copier.add(own);
       for (const { topic } of own) {
-        const tracks = copier.topics.get(topic);
-        if (tracks === undefined) continue;
-        this.#pairing.begun(topic);
-        this.#onTrial.set(topic, tracks.map(({ position }) => position));
+        const partitions = copier.topics.get(topic);
+        if (partitions === undefined) continue;
+        this.#mapper.begun(topic);
+        this.#onTrial.set(topic, partitions.map(({ position }) => position));
       }
     }
   }
 
-  #copier(keepsOffsets: boolean): Copier {
-    const known = this.#copiers.get(keepsOffsets);
+  #copier(isExact: boolean): Copier {
+    const known = this.#copiers.get(isExact);
     if (known !== undefined && !known.isClosed) return known;
-    const { link: { flow }, pace, voice, onSync } = this.#parts;
-    const link = this.#parts.link.another(), ledger = this.ledger;
-    const sink: Sink<Track> = keepsOffsets
-      ? new ExactSink(link, pace)
+    const { clients: { flow }, rateLimit, log, onSync } = this.#context;
+    const clients = this.#context.clients.clone(), store = this.store;
+    const sink: Sink = isExact
+      ? new ExactSink(clients, rateLimit)
       : new TranslatingSink({
-        link,
-        ledger,
-        pace,
+        clients,
+        store,
+        rateLimit,
         guest: this.isGuest ? this.#selection : undefined,
         onSync,
         onNoTransactions: () =>
-          voice.sayOnce(
+          log.noteOnce(
             `${flow.target.alias} has no transactions (requires Kafka 0.11 ` +
               "or later): after a failure, records may be duplicated",
           ),
       });
-    const copier = new Copier(link, sink, pace, {
+    const copier = new Copier(clients, sink, rateLimit, {
       stopsPartitions: true,
-      onTrouble: (topic, error) => this.#troubles.set(topic, error),
+      onTopicError: (topic, error) => this.#topicErrors.set(topic, error),
       onLeader: (id, failure) => {
         const subject = `broker ${id} of ${flow.source.alias}`;
-        if (failure === null) voice.worked(subject);
-        else if (!link.isClosed) voice.failed(subject, failure);
+        if (failure === null) log.worked(subject);
+        else if (!clients.isClosed) log.failed(subject, failure);
       },
       onMissed: async (topic, missed) => {
-        if (ledger.note(topic).missed !== missed) {
-          voice.say(`${topic}: ${missed}`, WARN);
+        if (store.note(topic).missed !== missed) {
+          log.note(`${topic}: ${missed}`, WARN);
         }
-        await ledger.changeNote(topic, { missed });
+        await store.changeNote(topic, { missed });
       },
     });
-    this.#copiers.set(keepsOffsets, copier);
+    this.#copiers.set(isExact, copier);
     void this.#copy(copier);
     return copier;
   }
@@ -294,14 +284,14 @@ export class Share {
       while (!copier.isClosed) await copier.round();
     } catch (error) {
       copier.close();
-      if (!this.#isClosed) this.#parts.voice.failed(this.#subject, error);
+      this.#logFailure(error);
     }
   }
 
-  async #rest(topic: string, error: Error): Promise<void> {
-    const { voice, link: { target, flow } } = this.#parts;
+  async #backOff(topic: string, error: Error): Promise<void> {
+    const { log, clients: { target, flow } } = this.#context;
     this.#onTrial.delete(topic);
-    if (isPassing(error)) return voice.failed(topic, error);
+    if (isRetriable(error)) return log.failed(topic, error);
     if (
       error instanceof DivergedError && topic === HEARTBEATS &&
       flow.names.isOwnTopic(topic)
@@ -311,24 +301,24 @@ export class Share {
       if (deleted.error === null) return;
     }
     const why = error.message, isPromoted = error instanceof Promoted;
-    if (this.#resting.get(topic)?.why !== why) {
-      voice.say(
+    if (this.#backoffs.get(topic)?.why !== why) {
+      log.note(
         `${topic} ${isPromoted ? "rests" : "is stopped"}: ${why}`,
         isPromoted ? INFO : ERROR,
       );
     }
-    const restMs = Math.min(
-      Math.max(REST_MS, this.#tryingMs / TRYING_PART),
-      20 * REST_MS,
+    const backoffMs = Math.min(
+      Math.max(BACKOFF_MS, this.#openingMs / RETRY_FRACTION),
+      20 * BACKOFF_MS,
     );
-    this.#resting.set(topic, { untilMs: this.#nowMs() + restMs, why });
-    await this.ledger.changeNote(topic, {
+    this.#backoffs.set(topic, { untilMs: this.#nowMs() + backoffMs, why });
+    await this.store.changeNote(topic, {
       stopped: isPromoted ? undefined : why,
     });
   }
 
   async #endTrials(): Promise<void> {
-    const { voice } = this.#parts;
+    const { log } = this.#context;
     const running = this.topics;
     for (const [topic, began] of this.#onTrial) {
       const goesOn = running.get(topic)?.every((
@@ -338,18 +328,18 @@ export class Share {
         (position >= sourceEnd || position > began[partition])
       );
       if (goesOn !== true) continue;
-      await this.ledger.changeNote(topic, {
+      await this.store.changeNote(topic, {
         stopped: this.#failed.reasonOf(topic),
       });
       this.#onTrial.delete(topic);
-      voice.worked(topic);
-      if (this.#resting.delete(topic)) voice.say(`${topic} resumes`);
+      log.worked(topic);
+      if (this.#backoffs.delete(topic)) log.note(`${topic} resumes`);
     }
     for (const topic of this.#onTrial.keys()) {
       if (!running.has(topic)) this.#onTrial.delete(topic);
     }
     if (running.size > 0 && this.#onTrial.size === 0) {
-      voice.worked(this.#subject);
+      log.worked(this.#subject);
     }
   }
 
@@ -360,26 +350,26 @@ export class Share {
     if (running.length === 0) return;
     this.#seenMs = this.#nowMs();
     // No fetch returns the end of a stopped partition. Without that end, the earlier note stays.
-    const stopped = running.flatMap(([, tracks]) => tracks)
+    const stopped = running.flatMap(([, partitions]) => partitions)
       .filter(({ stopped }) => stopped);
     const stoppedEnds = stopped.length === 0 ? [] : await listOffsetsAt(
-      this.#parts.link.source,
+      this.#context.clients.source,
       stopped,
       OffsetAt.latest,
     ).catch(() => null);
     if (stoppedEnds === null) return;
     const listedEnds = new Map(
-      stopped.map((track, index) => [track, stoppedEnds[index]]),
+      stopped.map((partition, index) => [partition, stoppedEnds[index]]),
     );
-    const endOf = (track: Track): number =>
-      listedEnds.get(track) ?? track.sourceEnd;
+    const endOf = (partition: MirroredPartition): number =>
+      listedEnds.get(partition) ?? partition.sourceEnd;
     const ends = running
-      .filter(([, tracks]) =>
-        tracks.some((track) => track.position < endOf(track))
+      .filter(([, partitions]) =>
+        partitions.some((partition) => partition.position < endOf(partition))
       )
-      .map(([topic, tracks]) => [topic, tracks.map(endOf)] as const);
-    await this.ledger.setSeen({
-      timeMs: this.#parts.heardMs(),
+      .map(([topic, partitions]) => [topic, partitions.map(endOf)] as const);
+    await this.store.setSeen({
+      timeMs: this.#context.lastSeenMs(),
       ends,
       selection: this.#selection,
     }, this.isGuest);

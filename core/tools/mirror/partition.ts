@@ -1,18 +1,19 @@
-// The interface between the reader of a source and the writers of mirror topics.
+// What the reader of a source hands to a sink, which writes the mirror topics.
 
-import type { AbortedTransaction } from "../../../client/consumer/fetched_data.ts";
-import type { TopicPartition } from "../../../client/metadata.ts";
-import type { Seam } from "../../transfer/last_batch.ts";
+import type { AbortedTransaction } from "../../client/consumer/fetched_data.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
+import { partitionsOf } from "../../client/topic_lookups.ts";
+import type { BatchChecksum } from "../transfer/last_batch.ts";
 
 /** A source topic and its mirror topic, which exists and has as many partitions. */
-export interface Pair {
+export interface TopicMapping {
   readonly topic: string;
   readonly topicId: string;
   readonly partitionCount: number;
   readonly copy: string;
   readonly copyId: string;
   /** The mirror topic's `mirror.source`; `null` if it has its own offsets. */
-  readonly mark: string | null;
+  readonly mirrorSource: string | null;
   readonly maxBatchBytes: number;
   /** The mirror topic was just created, so records that the source deleted earlier do not count as missed. */
   readonly isNew: boolean;
@@ -24,22 +25,21 @@ export interface Pair {
   readonly unwritable?: ReadonlyMap<number, Error>;
 }
 
-/** The partitions that a sink opens. */
-export function writablePartitions(pair: Pair): number[] {
-  return Array.from(
-    { length: pair.partitionCount },
-    (_, partition) => partition,
-  )
-    .filter((partition) => !pair.unwritable?.has(partition));
+/** The source partitions that a sink opens. */
+export function writablePartitions(mapping: TopicMapping): TopicPartition[] {
+  return partitionsOf(mapping.topic, mapping.partitionCount)
+    .filter(({ partition }) => !mapping.unwritable?.has(partition));
 }
 
-export type Troubles<T extends Track> = Map<T, Error>;
+export function keepsOffsets({ mirrorSource }: TopicMapping): boolean {
+  return mirrorSource !== null;
+}
 
 /** One source partition while it is being mirrored. */
-export interface Track extends TopicPartition {
-  readonly pair: Pair;
+export interface MirroredPartition extends TopicPartition {
+  readonly mapping: TopicMapping;
   /** Identifies the batch before the starting position. */
-  readonly seam: Seam | null;
+  readonly lastBatch: BatchChecksum | null;
   /** Everything before this offset is safely in the mirror topic. */
   position: number;
   /** -1 until the source is confirmed to continue where the mirror topic ends. */
@@ -55,25 +55,25 @@ export interface Track extends TopicPartition {
 }
 
 /** The source's batches between two offsets. */
-export interface Piece<T extends Track> {
-  readonly track: T;
+export interface FetchedBatches<T = MirroredPartition> {
+  readonly partition: T;
   readonly from: number;
   readonly next: number;
   /** Empty if the source has deleted them; the first ones may begin before `from`. */
   readonly batches: readonly Uint8Array[];
   readonly aborted: readonly AbortedTransaction[];
-  readonly seam: Seam | null;
+  readonly lastBatch: BatchChecksum | null;
 }
 
 /** A way to write mirror topics. Calls do not overlap, and none follows one that throws. */
-export interface Sink<T extends Track> {
+export interface Sink<T = MirroredPartition> {
   readonly isCommittedOnly: boolean;
-  /** How long records are batched once the mirror topics have caught up. */
-  readonly gatherMs: number;
-  /** Finds where the writable partitions resume, in the order of the pairs. */
-  open(pairs: readonly Pair[]): Promise<(T[] | Error)[]>;
-  /** Writes pieces, and advances the positions of those that are safely written. */
-  write(pieces: readonly Piece<T>[]): Promise<Troubles<T>>;
+  /** How long to wait for more records after a write, once the mirror topics have caught up. */
+  readonly lingerMs: number;
+  /** Finds where the writable partitions resume, in the order of the mappings. */
+  open(mappings: readonly TopicMapping[]): Promise<(T[] | Error)[]>;
+  /** Writes the batches, and advances the partitions' positions. @returns The partitions that failed. */
+  write(fetches: readonly FetchedBatches<T>[]): Promise<Map<T, Error>>;
   /** Checks that the mirror topics have not been changed since the last write. */
-  verify(tracks: readonly T[]): Promise<Troubles<T>>;
+  verify(partitions: readonly T[]): Promise<Map<T, Error>>;
 }

@@ -1,4 +1,4 @@
-// Pairs source topics with mirror topics: creates missing ones, adds partitions,
+// Maps source topics to mirror topics: creates missing ones, adds partitions,
 // updates settings, and rejects a cycle or a topic that mirrors a different source.
 
 import { asError } from "../../client/client_error.ts";
@@ -6,10 +6,10 @@ import type { TopicMetadata } from "../../client/metadata.ts";
 import { formatAddress } from "../../platform/rpc/client.ts";
 import {
   canKeepOffsets,
-  type Mark,
-  markOf,
-  NO_MARK,
-  setMark,
+  type MirrorState,
+  mirrorStateOf,
+  NOT_MIRRORED,
+  setMirrorState,
   sourceOf,
   sourceText,
 } from "./sink/mirror_calls.ts";
@@ -19,24 +19,24 @@ import {
   replicaCountOf,
   syncSettings,
   targetDefaults,
-} from "./described.ts";
+} from "./topic_sync.ts";
 import { intervalMs } from "./flow_config.ts";
 import type { FlowLog } from "./flow_log.ts";
-import { Ledger } from "./offsets/ledger.ts";
-import { type Link, mapAtOnce } from "./link.ts";
+import { StateStore } from "./state_store.ts";
+import { type FlowClients, mapAtOnce } from "./clients.ts";
 import { OWN_PREFIX } from "./names.ts";
-import { OffsetMap, subjectOf } from "./offsets/offset_map.ts";
+import { mapIn } from "./offsets/offset_map.ts";
 import { Resumption } from "./sink/resumption.ts";
 import {
   maxBatchBytes,
   retentionWarning,
   settingRemedy,
 } from "./topic_settings.ts";
-import type { Pair } from "./source/track.ts";
+import type { TopicMapping } from "./partition.ts";
 import {
   DivergedError,
-  Outdated,
   Promoted,
+  StaleState,
   TopicStoppedError,
 } from "./topic_errors.ts";
 import {
@@ -51,39 +51,41 @@ import { describe, type Described } from "../inventory/topics.ts";
 import { orThrow } from "../inventory/read_errors.ts";
 import type { Flow } from "./flows.ts";
 import { createInternalTopics } from "../../client/admin/internal_topics.ts";
-import { Mirrored } from "./flow_status.ts";
+import { MirroredTopic } from "./mirrored_topic.ts";
 import { followsStartOffset } from "./start_offsets.ts";
 import { INFO } from "../../platform/logging/logger.ts";
 
-/** Pairs the topics of one share. */
-export class Pairing {
-  readonly #link: Link;
-  readonly #ledger: Ledger;
+/** Maps the topics of one shard. */
+export class TopicMapper {
+  readonly #clients: FlowClients;
+  readonly #store: StateStore;
   readonly #log: FlowLog;
   readonly #existedRecently: (name: string) => boolean;
   /** Topics whose mirror topics were created, but are not being mirrored yet. */
   readonly #made = new Set<string>();
 
   constructor(
-    link: Link,
-    ledger: Ledger,
+    clients: FlowClients,
+    store: StateStore,
     log: FlowLog,
     existedRecently: (name: string) => boolean = () => false,
   ) {
     this.#existedRecently = existedRecently;
-    this.#link = link;
-    this.#ledger = ledger;
+    this.#clients = clients;
+    this.#store = store;
     this.#log = log;
   }
 
   /** In the order of the topics. */
-  async pair(topics: readonly string[]): Promise<(Pair | Error)[]> {
-    const { source, target, flow } = this.#link;
+  async mapTopics(
+    topics: readonly string[],
+  ): Promise<(TopicMapping | Error)[]> {
+    const { source, target, flow } = this.#clients;
     const names = topics.map((topic) => flow.names.copyOf(topic));
     await Promise.all([
       refresh(source, topics),
       refresh(target, names),
-      this.#ledger.read(),
+      this.#store.read(),
     ]);
     const originals = (await describe(source, topics)).map((each) =>
       this.#screened(each)
@@ -92,13 +94,13 @@ export class Pairing {
       originals.filter((each): each is Described => !(each instanceof Error)),
     );
     const copies = await describe(target, names);
-    const resumption = new Resumption(this.#link, this.#ledger);
-    return await mapAtOnce([...topics.keys()], async (index) => {
+    const resumption = new Resumption(this.#clients, this.#store);
+    return await mapAtOnce(originals, async (found, index) => {
       try {
-        const original = orThrow(originals[index]);
+        const original = orThrow(found);
         const copy = copies[index] ?? failures.get(names[index]) ??
-          new Outdated("its mirror topic is being created");
-        return await this.#pairOne(
+          new StaleState("its mirror topic is being created");
+        return await this.#mapTopic(
           original,
           orThrow(copy),
           resumption,
@@ -115,13 +117,15 @@ export class Pairing {
   }
 
   #screened(original: Described | Error | null): Described | Error {
-    if (original === null) return new Outdated("it was deleted at the source");
+    if (original === null) {
+      return new StaleState("it was deleted at the source");
+    }
     if (original instanceof Error) return original;
-    const { source, target, flow: { names, back } } = this.#link;
+    const { source, target, flow: { names, back } } = this.#clients;
     const name = names.copyOf(original.name);
     if (
       knownTopic(target, name) === null &&
-      this.#ledger.wasPromoted(original.name) && this.#existedRecently(name)
+      this.#store.wasPromoted(original.name) && this.#existedRecently(name)
     ) {
       return new Promoted(
         "its promoted topic was deleted, and will be mirrored again unless it is recreated now",
@@ -146,14 +150,14 @@ export class Pairing {
   async #replicationFactors(
     originals: readonly Described[],
   ): Promise<Map<number, number | undefined>> {
-    const { names, config } = this.#link.flow;
+    const { names, config } = this.#clients.flow;
     const factors = new Map<number, number | undefined>();
     for (const [count, [first]] of Map.groupBy(originals, replicaCountOf)) {
       const name = names.copyOf(first.name);
-      const factor = await copyReplicas(this.#link, name, first);
+      const factor = await copyReplicas(this.#clients, name, first);
       factors.set(count, factor);
       if (factor === count || config["replication.factor"] !== null) continue;
-      this.#log.sayOnce(
+      this.#log.noteOnce(
         `new mirror topics get a replication factor of ${factor} instead of ${count}, because the target accepts no more now; if a broker is offline, raise it later with kq topic alter --replication-factor`,
       );
     }
@@ -164,32 +168,29 @@ export class Pairing {
   async #makeMissing(
     originals: readonly Described[],
   ): Promise<Map<string, Error>> {
-    const { target, flow: { names } } = this.#link;
+    const { target, flow: { names } } = this.#clients;
     const missing = originals.filter(({ name }) =>
       knownTopic(target, names.copyOf(name)) === null
     );
     const failures = new Map<string, Error>();
     if (missing.length === 0) return failures;
-    const usual = await targetDefaults(this.#link);
+    const usual = await targetDefaults(this.#clients);
     const keeps = await this.#keepsOffsets();
     const factors = await this.#replicationFactors(missing);
     const wanted = missing.map((original) =>
       newCopy(
-        this.#link,
+        this.#clients,
         {
           name: names.copyOf(original.name),
           replicationFactor: factors.get(replicaCountOf(original)),
         },
         original,
         usual,
-        keeps ? this.#markFor(original) : NO_MARK,
+        keeps ? this.#mirrorStateFor(original) : NOT_MIRRORED,
       )
     );
-    for (
-      const [index, { name, error }]
-        of (await createInternalTopics(target, wanted))
-          .entries()
-    ) {
+    const results = await createInternalTopics(target, wanted);
+    for (const [index, { name, error }] of results.entries()) {
       if (error === null) await this.#forget(missing[index].name);
       else if (error.errorName !== "TOPIC_ALREADY_EXISTS") {
         failures.set(
@@ -205,64 +206,66 @@ export class Pairing {
     return failures;
   }
 
-  /** Drops the ledger entries of a mirror topic that no longer exists. */
+  /** Drops the stored entries of a mirror topic that no longer exists. */
   async #forget(topic: string): Promise<void> {
     this.#made.add(topic);
-    await this.#ledger.changeNote(topic, { missed: undefined });
-    await this.#ledger.clearPromotion(topic);
+    await this.#store.changeNote(topic, { missed: undefined });
+    await this.#store.clearPromotion(topic);
   }
 
   async #keepsOffsets(): Promise<boolean> {
-    return this.#link.flow.config["keep.offsets"] &&
-      await canKeepOffsets(this.#link.target);
+    return this.#clients.flow.config["keep.offsets"] &&
+      await canKeepOffsets(this.#clients.target);
   }
 
-  #markFor(original: TopicMetadata): Mark {
+  #mirrorStateFor(original: TopicMetadata): MirrorState {
     return {
       state: "copy",
-      source: sourceText(this.#link.flow.source.alias, original),
+      source: sourceText(this.#clients.flow.source.alias, original),
     };
   }
 
-  async #pairOne(
+  async #mapTopic(
     original: Described,
     copy: Described,
     resumption: Resumption,
-  ): Promise<Pair> {
-    const { target, flow } = this.#link;
+  ): Promise<TopicMapping> {
+    const { target, flow } = this.#clients;
     const partitionCount = original.partitions.length;
-    const pair = {
+    const mapping = {
       topic: original.name,
       topicId: original.topicId,
       partitionCount,
       copy: copy.name,
       copyId: copy.topicId,
-      mark: null,
+      mirrorSource: null,
       maxBatchBytes: maxBatchBytes(copy.settings),
       isNew: this.#made.has(original.name),
       unwritable: unwritablePartitions(copy),
     };
-    const mirrored = new Mirrored(
-      this.#link,
-      this.#ledger,
+    const mirrored = new MirroredTopic(
+      this.#clients,
+      this.#store,
       original.name,
       original,
       copy,
     );
     // Only all partitions together show where a topic starts, and that it has no foreign records.
-    const [failure] = pair.unwritable.values();
-    if (failure !== undefined && (pair.isNew || !mirrored.isCopied)) {
+    const [failure] = mapping.unwritable.values();
+    if (failure !== undefined && (mapping.isNew || !mirrored.isCopied)) {
       throw failure;
     }
     await this.#checkState(mirrored);
-    const found = markOf(copy.settings);
-    const mark = found.state === "none"
-      ? await this.#adopt(pair, original, copy)
-      : this.#checked(found, pair);
-    if (mark === null && !pair.isNew) {
+    const found = mirrored.mirrorState;
+    const mirrorSource = found.state !== "none"
+      ? this.#checked(found, mapping)
+      : mapping.isNew || mirrored.isCopied
+      ? null
+      : await this.#adopt(original, copy);
+    if (mirrorSource === null && !mapping.isNew) {
       // A topic that is not a mirror topic is rejected before anything in it is changed.
       await resumption.mapsOf({
-        ...pair,
+        ...mapping,
         partitionCount: Math.min(partitionCount, copy.partitions.length),
       });
     }
@@ -273,18 +276,20 @@ export class Pairing {
       await refresh(target, [copy.name]);
     }
     if (copy.partitions.length > partitionCount) {
-      this.#log.sayOnce(
+      this.#log.noteOnce(
         `${original.name}: ${surplusPartitions(flow, original, copy)}`,
       );
     }
-    if (pair.isNew || intervalMs(flow.config, "sync.topic.configs") !== null) {
+    if (
+      mapping.isNew || intervalMs(flow.config, "sync.topic.configs") !== null
+    ) {
       // Records do not wait for this; a failure is reported at the next settings sync.
       await syncSettings(
-        this.#link,
+        this.#clients,
         original.settings,
         copy,
-        mark === null ? "translated" : "exact",
-        pair.isNew ||
+        mirrorSource === null ? "translated" : "exact",
+        mapping.isNew ||
           (found.state === "none" && failure === undefined &&
             await this.#isEmpty(copy)),
       ).catch(() => {});
@@ -296,7 +301,7 @@ export class Pairing {
         original.settings,
         copy.settings,
       );
-      if (warning !== null) this.#log.sayOnce(warning);
+      if (warning !== null) this.#log.noteOnce(warning);
     }
     const followsStart = followsStartOffset(
       flow,
@@ -307,20 +312,20 @@ export class Pairing {
     if (
       followsStart && !flow.names.choosesStartOffset(original.name)
     ) {
-      this.#log.sayOnce(
+      this.#log.noteOnce(
         `${original.name} is a repartition topic, so its purges are repeated on ${flow.target.alias}`,
         INFO,
       );
     }
-    return { ...pair, mark, followsStart };
+    return { ...mapping, mirrorSource, followsStart };
   }
 
-  /** Also completes the ledger after a command that was interrupted, or ran with an older release. */
-  async #checkState(mirrored: Mirrored): Promise<void> {
+  /** Also completes the state store after a command that was interrupted, or ran with an older release. */
+  async #checkState(mirrored: MirroredTopic): Promise<void> {
     const { state, topic, copyName } = mirrored;
-    if (state === "mirroring") await this.#ledger.clearPromotion(topic);
+    if (state === "mirroring") await this.#store.clearPromotion(topic);
     if (mirrored.allows("mirror")) return;
-    if (state === "promoted") await this.#ledger.notePromoted([topic]);
+    if (state === "promoted") await this.#store.notePromoted([topic]);
     throw state === "recreated"
       ? new Promoted(
         `${copyName} was recreated after its promotion; to mirror it again, delete it at the target`,
@@ -328,64 +333,50 @@ export class Pairing {
       : new Promoted();
   }
 
-  #checked(mark: Mark, pair: Pair): string {
-    const { alias, topic, topicId } = sourceOf(mark);
-    if (alias !== this.#link.flow.source.alias || topic !== pair.topic) {
+  #checked(mirrorState: MirrorState, mapping: TopicMapping): string {
+    const { alias, topic, topicId } = sourceOf(mirrorState);
+    if (alias !== this.#clients.flow.source.alias || topic !== mapping.topic) {
       throw new TopicStoppedError(
-        `${pair.copy} at the target is the mirror topic of ${topic} at ` +
+        `${mapping.copy} at the target is the mirror topic of ${topic} at ` +
           `${alias}; delete it there, or leave the topic out`,
       );
     }
-    if (!mayBeSameTopic(topicId, pair.topicId)) {
-      throw new DivergedError("it was recreated at the source", pair.copy);
+    if (!mayBeSameTopic(topicId, mapping.topicId)) {
+      throw new DivergedError("it was recreated at the source", mapping.copy);
     }
-    return mark.source;
+    return mirrorState.source;
   }
 
-  /** A topic without a mark gets one if it is empty. */
-  async #adopt(
-    pair: Pair,
-    original: Described,
-    copy: Described,
-  ): Promise<string | null> {
-    const { target } = this.#link;
-    if (pair.isNew) return null;
-    const map = firstMap(this.#ledger, pair.topic);
-    if (map === null || !mayBeSameTopic(map.origin.copyId, copy.topicId)) {
-      if (await this.#comesFrom(original, copy)) {
-        throw loop("it is itself the mirror topic of that topic at the target");
-      }
-      if (await this.#isEmpty(copy) && await this.#keepsOffsets()) {
-        const mark = this.#markFor(original);
-        await setMark(target, copy.name, mark);
-        return mark.source;
-      }
+  /** An ordinary topic that is empty becomes a mirror topic with its source's offsets. */
+  async #adopt(original: Described, copy: Described): Promise<string | null> {
+    if (await this.#comesFrom(original, copy)) {
+      throw loop("it is itself the mirror topic of that topic at the target");
     }
-    return null;
+    if (!await this.#isEmpty(copy) || !await this.#keepsOffsets()) return null;
+    const mirrorState = this.#mirrorStateFor(original);
+    await setMirrorState(this.#clients.target, copy.name, mirrorState);
+    return mirrorState.source;
   }
 
   async #isEmpty({ partitions }: Described): Promise<boolean> {
-    return (await spansOf(this.#link.target, partitions)).every(({ end }) =>
+    return (await spansOf(this.#clients.target, partitions)).every(({ end }) =>
       end === 0
     );
   }
 
   /** Whether a mirror in the other direction, from any config file, writes to the source topic. */
   async #comesFrom(original: Described, copy: Described): Promise<boolean> {
-    const { source, target } = this.#link;
+    const { source, target } = this.#clients;
     if (original.name !== copy.name) return false;
-    const { topicId } = sourceOf(markOf(original.settings));
+    const { topicId } = sourceOf(mirrorStateOf(original.settings));
     if (topicId !== undefined && isSameTopic(topicId, copy.topicId)) {
       return true;
     }
-    for (
-      const name of knownNames(source).filter((each) =>
-        each.startsWith(OWN_PREFIX)
-      )
-    ) {
-      const ledger = new Ledger(source, name, this.#ledger.place.partition);
-      await ledger.read();
-      const origin = firstMap(ledger, copy.name)?.origin;
+    for (const name of knownNames(source)) {
+      if (!name.startsWith(OWN_PREFIX)) continue;
+      const store = new StateStore(source, name, this.#store.place.partition);
+      await store.read();
+      const origin = mapIn(store, { topic: copy.name, partition: 0 })?.origin;
       if (
         origin?.sourceId === copy.topicId &&
         origin.clusterId === target.cluster.metadata.clusterId
@@ -414,16 +405,12 @@ function unwritablePartitions(copy: Described): Map<number, Error> {
       leader < 0 || isr.length < Math.min(least, replicas.length)
     ).map(({ partition, leader }) => [
       partition,
-      new Outdated(
+      new StaleState(
         `partition ${partition} of its mirror topic has ` +
           `${leader < 0 ? "no leader" : "too few replicas in sync"}`,
       ),
     ]),
   );
-}
-
-function firstMap(ledger: Ledger, topic: string): OffsetMap | null {
-  return OffsetMap.load(ledger.slots(subjectOf({ topic, partition: 0 })));
 }
 
 function loop(why: string): TopicStoppedError {

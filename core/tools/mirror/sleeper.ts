@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../platform/host/host.ts";
 
-export class Alarm {
+export class Sleeper {
   readonly #clock: Clock;
   readonly #sleepers = new Set<() => void>();
 
@@ -10,19 +10,19 @@ export class Alarm {
     this.#clock = clock;
   }
 
-  sleep(longestMs: number): Promise<void> {
+  sleep(timeoutMs: number): Promise<void> {
     return new Promise((done) => {
-      const wake = () => {
+      const wakeUp = () => {
         cancel();
-        this.#sleepers.delete(wake);
+        this.#sleepers.delete(wakeUp);
         done();
       };
-      const cancel = this.#clock.after(longestMs, wake);
-      this.#sleepers.add(wake);
+      const cancel = this.#clock.after(timeoutMs, wakeUp);
+      this.#sleepers.add(wakeUp);
     });
   }
 
-  ring(): void {
-    for (const wake of this.#sleepers) wake();
+  wakeUp(): void {
+    for (const wakeUp of this.#sleepers) wakeUp();
   }
 }

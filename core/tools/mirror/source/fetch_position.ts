@@ -1,8 +1,8 @@
-// The read position in one source partition, and how a response affects it.
+// The fetch position in one source partition, and how a response affects it.
 //
-// At the start and after every failure, the last accepted batch is read again and
-// compared. Mirroring never continues from a source that has lost records or has been
-// replaced. If that batch cannot be read, the comparison waits for new records.
+// At the start and after every failure, the position is validated: the last accepted batch is
+// fetched again and compared. Mirroring never continues from a source that has lost records or
+// has been replaced. If that batch cannot be read, the validation waits for new records.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { MIB } from "../../../platform/base/units.ts";
@@ -13,12 +13,12 @@ import { leaderEpochOf } from "../../../client/leader_calls.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { splitFetched } from "../../../client/batches/batch_views.ts";
 import {
+  type BatchChecksum,
+  checksumOf,
   compareLastBatch,
-  type Seam,
-  seamOf,
 } from "../../transfer/last_batch.ts";
 import { readableEndOf } from "../../../client/batches/fetch_batches.ts";
-import type { Piece, Track } from "./track.ts";
+import type { FetchedBatches, MirroredPartition } from "../partition.ts";
 import { DivergedError } from "../topic_errors.ts";
 import { spansOf } from "../../../client/topic_lookups.ts";
 import {
@@ -29,33 +29,33 @@ import {
 /** How long a leader may return no records below its high watermark. */
 const EMPTY_RESPONSES_MS = 30_000;
 
-export class Cursor<T extends Track> {
-  isInDoubt = true;
+export class FetchPosition {
+  needsValidation = true;
   /** The partition is in a request, or in a response that is not processed yet. */
   isBusy = false;
   readonly #source: Admin;
   #next: number;
-  #seam: Seam | null;
+  #lastBatch: BatchChecksum | null;
   /** The leader epoch of the last request. */
   #leaderEpoch = -1;
   #maxBytes = MIB;
-  /** The partition is in doubt, but has no new records, so only its end offset is watched. */
-  #isComparisonDeferred = false;
+  /** The validation waits for new records, so only its end offset is watched. */
+  #isDeferred = false;
   /** The high watermark or last stable offset in the last response without an error. */
   #readableEnd = -1;
   #emptySinceMs: number | null = null;
 
-  constructor(source: Admin, readonly track: T) {
+  constructor(source: Admin, readonly partition: MirroredPartition) {
     this.#source = source;
-    this.#next = track.position;
-    this.#seam = track.seam;
+    this.#next = partition.position;
+    this.#lastBatch = partition.lastBatch;
   }
 
-  wanted(): FetchPartition {
-    const { topic, partition, pair: { topicId } } = this.track;
-    const leaderEpoch = leaderEpochOf(this.#source.cluster, this.track);
-    this.isInDoubt = this.#seam !== null &&
-      (this.isInDoubt || leaderEpoch !== this.#leaderEpoch);
+  nextFetch(): FetchPartition {
+    const { topic, partition, mapping: { topicId } } = this.partition;
+    const leaderEpoch = leaderEpochOf(this.#source.cluster, this.partition);
+    this.needsValidation = this.#lastBatch !== null &&
+      (this.needsValidation || leaderEpoch !== this.#leaderEpoch);
     this.#leaderEpoch = leaderEpoch;
     return {
       topic,
@@ -68,72 +68,68 @@ export class Cursor<T extends Track> {
   }
 
   /** @throws {DivergedError} Or the leader's error. */
-  take(data: PartitionData, isCommittedOnly: boolean): Piece<T> | null {
+  onResponse(
+    data: PartitionData,
+    isCommittedOnly: boolean,
+  ): FetchedBatches | null {
     if (data.errorCode !== ErrorCode.NONE) {
       throw KafkaError.ofCode(data.errorCode);
     }
-    const { track } = this, from = this.#next;
+    const { partition } = this, from = this.#next;
     const bytes = data.records ?? NO_BYTES;
     const batches = splitFetched(bytes);
     this.#readableEnd = readableEndOf(data, isCommittedOnly);
     if (bytes.length > 0) this.#emptySinceMs = null;
     const isAtEnd = this.#readableEnd <= from;
-    if (isAtEnd) track.readFailure = undefined;
-    if (this.#isComparisonDeferred) {
-      this.#isComparisonDeferred = isAtEnd;
-      track.sourceStart = data.logStartOffset;
+    if (isAtEnd) partition.readFailure = undefined;
+    if (this.#isDeferred) {
+      this.#isDeferred = isAtEnd;
+      partition.sourceStart = data.logStartOffset;
       return null;
     }
     if (batches.length === 0) {
       this.#maxBytes = Math.max(this.#maxBytes, sizeOfCutBatch(bytes) ?? 0);
-    } else if (this.isInDoubt) {
-      const result = compareLastBatch(this.#seam!, batches[0]);
-      if (result === "differs") throw this.#parted();
-      this.isInDoubt = false;
+    } else if (this.needsValidation) {
+      const result = compareLastBatch(this.#lastBatch!, batches[0]);
+      if (result === "differs") throw this.#diverged();
+      this.needsValidation = false;
     }
-    if (this.isInDoubt) return null;
-    track.sourceStart = data.logStartOffset;
-    track.sourceEnd = this.#readableEnd;
+    if (this.needsValidation) return null;
+    partition.sourceStart = data.logStartOffset;
+    partition.sourceEnd = this.#readableEnd;
     if (batches.length === 0) return null;
-    const seam = seamOf(batches.at(-1)!);
-    if (seam.lastOffset < from) return null;
-    const next = this.#next = seam.lastOffset + 1;
-    this.#seam = seam;
-    track.readFailure = undefined;
-    return {
-      track,
-      from,
-      next,
-      batches,
-      seam,
-      aborted: data.abortedTransactions ?? [],
-    };
+    const lastBatch = checksumOf(batches.at(-1)!);
+    if (lastBatch.lastOffset < from) return null;
+    const next = this.#next = lastBatch.lastOffset + 1;
+    this.#lastBatch = lastBatch;
+    partition.readFailure = undefined;
+    const aborted = data.abortedTransactions ?? [];
+    return { partition, from, next, batches, lastBatch, aborted };
   }
 
   /** Handles a requested offset that the source does not have. */
-  async findPlace(): Promise<Piece<T> | null> {
-    const { track } = this, from = this.#next;
-    const [{ start, end }] = await spansOf(this.#source, [track]);
-    if (end < from) throw this.#parted();
+  async handleOutOfRange(): Promise<FetchedBatches | null> {
+    const { partition } = this, from = this.#next;
+    const [{ start, end }] = await spansOf(this.#source, [partition]);
+    if (end < from) throw this.#diverged();
     if (start < from) throw new KafkaError("OFFSET_NOT_AVAILABLE");
-    this.#seam = null;
-    this.#isComparisonDeferred = false;
-    track.readFailure = undefined;
-    this.#next = start;
-    track.sourceEnd = end;
-    return start === from
-      ? null
-      : { track, from, next: start, batches: [], aborted: [], seam: null };
+    this.#lastBatch = null;
+    this.#isDeferred = false;
+    partition.readFailure = undefined;
+    const next = this.#next = start;
+    partition.sourceEnd = end;
+    if (next === from) return null;
+    return { partition, from, next, batches: [], aborted: [], lastBatch: null };
   }
 
   /** Handles records that the leader has, but cannot read. */
   async onUnreadable(error: KafkaError): Promise<void> {
-    const { track } = this;
-    if (this.#fetchOffset < this.#next && track.readFailure === undefined) {
-      const [{ end }] = await spansOf(this.#source, [track]);
+    const { partition } = this;
+    if (this.#fetchOffset < this.#next && partition.readFailure === undefined) {
+      const [{ end }] = await spansOf(this.#source, [partition]);
       if (end === this.#next) {
-        this.#isComparisonDeferred = true;
-        track.sourceEnd = end;
+        this.#isDeferred = true;
+        partition.sourceEnd = end;
         return;
       }
     }
@@ -157,28 +153,24 @@ export class Cursor<T extends Track> {
 
   /** @param error `null` if the leader returns only empty responses. */
   async reportReadFailure(error: KafkaError | null): Promise<void> {
-    const { track } = this, { cluster } = this.#source;
-    const { topic, partition } = track, offset = this.#fetchOffset;
-    track.readFailure ??= {
-      reason: await describeReadFailure(
-        cluster,
-        { topic, partition, offset },
-        error,
-      ),
+    const { cluster } = this.#source, { topic, partition } = this.partition;
+    const place = { topic, partition, offset: this.#fetchOffset };
+    this.partition.readFailure ??= {
+      reason: await describeReadFailure(cluster, place, error),
       sinceMs: cluster.host.clock.monotonicMs(),
     };
   }
 
   get #fetchOffset(): number {
-    return this.#next - (this.isInDoubt && !this.#isComparisonDeferred ? 1 : 0);
+    return this.#next - (this.needsValidation && !this.#isDeferred ? 1 : 0);
   }
 
-  #parted(): DivergedError {
-    const { partition, pair } = this.track, last = this.#next - 1;
+  #diverged(): DivergedError {
+    const { partition, mapping } = this.partition, last = this.#next - 1;
     return new DivergedError(
       `offset ${last} of partition ${partition} is not what was mirrored: ` +
         "the source has lost records, or was recreated",
-      pair.copy,
+      mapping.copy,
     );
   }
 }

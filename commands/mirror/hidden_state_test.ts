@@ -1,4 +1,4 @@
-// ACLs hide the ledger, which alone identifies a mirror topic with translated offsets.
+// ACLs hide the state topic, which alone identifies a mirror topic with translated offsets.
 
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { withSites } from "../../core/testing/fixtures/mirror_world.ts";
@@ -10,7 +10,7 @@ const OPEN_BY_DEFAULT = {
 const UNKNOWN =
   /whether own on b is a mirror topic: .* Read on topic kq-mirror/;
 
-Deno.test("a hidden ledger makes a check incomplete, and the other topics are still checked", () =>
+Deno.test("a hidden state topic makes a check incomplete, and the other topics are still checked", () =>
   withSites({ b: OPEN_BY_DEFAULT }, async (world) => {
     const { a, b } = world;
     await a.write("t", ["v"]);

@@ -1,13 +1,17 @@
 // Creates a topic from another, and keeps its settings in sync.
 
 import type { NewTopic } from "../../client/admin/types.ts";
-import { type Mark, markOf, settingsOf } from "./sink/mirror_calls.ts";
-import { type Link } from "./link.ts";
+import {
+  type MirrorState,
+  mirrorStateOf,
+  settingsOf,
+} from "./sink/mirror_calls.ts";
+import type { FlowClients } from "./clients.ts";
 import { replicasAt } from "./sink/producing.ts";
 import {
   changeTopicSettings,
-  recipientOf,
   settingChanges,
+  targetTopicOf,
 } from "./topic_settings.ts";
 import { inParts } from "../../platform/base/concurrency.ts";
 import { GIB } from "../../platform/base/units.ts";
@@ -27,29 +31,29 @@ export function replicaCountOf({ partitions }: Described): number {
 
 /** The replication factor for `newCopy`; `undefined` for the target's default. */
 export function copyReplicas(
-  { target, flow }: Link,
+  { target, flow }: FlowClients,
   name: string,
   original: Described,
 ): Promise<number | undefined> {
-  const asked = flow.config["replication.factor"];
-  return replicasAt(target, name, asked, replicaCountOf(original));
+  const requested = flow.config["replication.factor"];
+  return replicasAt(target, name, requested, replicaCountOf(original));
 }
 
-/** A topic with the partitions and settings of another, at a link's target. */
+/** A topic with the partitions and settings of another, on the clients' target. */
 export function newCopy(
-  { flow }: Link,
+  { flow }: FlowClients,
   { name, replicationFactor }: Pick<NewTopic, "name" | "replicationFactor">,
   original: Described,
   usual: Settings,
-  mark: Mark,
+  mirrorState: MirrorState,
 ): NewTopic {
   const changes = settingChanges(flow, original.settings, {
     settings: usual,
     replicationFactor: replicationFactor ?? 1,
-    stage: stageOf(mark),
+    stage: stageOf(mirrorState),
     isNew: true,
   });
-  const configs = [...changes, ...settingsOf(mark)].filter((
+  const configs = [...changes, ...settingsOf(mirrorState)].filter((
     entry,
   ): entry is [string, string] => entry[1] !== null);
   return {
@@ -60,16 +64,16 @@ export function newCopy(
   };
 }
 
-export function stageOf({ state }: Mark): Stage {
+export function stageOf({ state }: MirrorState): Stage {
   return state === "none" ? "translated" : "exact";
 }
 
-/** The target's topic defaults, as the ledger inherits them; Kafka's for the ledger's own settings. */
+/** The target's topic defaults, as the state topic inherits them; Kafka's for that topic's own settings. */
 export async function targetDefaults(
-  { target, flow }: Link,
+  { target, flow }: FlowClients,
 ): Promise<Settings> {
   const { all, own } = orThrow(
-    (await readSettings(target, [flow.names.ledger]))[0],
+    (await readSettings(target, [flow.names.stateTopic]))[0],
   );
   if (all.size === 0) return NO_SETTINGS;
   const defaults = new Map(all).set("cleanup.policy", "delete");
@@ -78,7 +82,7 @@ export async function targetDefaults(
 }
 
 export async function syncSettings(
-  { target, flow }: Link,
+  { target, flow }: FlowClients,
   original: Settings,
   copy: Described,
   stage: Stage,
@@ -88,16 +92,16 @@ export async function syncSettings(
   await changeTopicSettings(
     target,
     copy.name,
-    settingChanges(flow, original, { ...recipientOf(copy, stage), isEmpty }),
+    settingChanges(flow, original, { ...targetTopicOf(copy, stage), isEmpty }),
   );
 }
 
 /** @throws The first failure, once all were tried. */
 export async function copySettings(
-  link: Link,
+  clients: FlowClients,
   all: readonly string[],
 ): Promise<void> {
-  const { source, target, flow: { names } } = link;
+  const { source, target, flow: { names } } = clients;
   const failures = await inParts(
     all,
     TOPICS_PER_REQUEST,
@@ -111,16 +115,10 @@ export async function copySettings(
         topics.map(async (_, index) => {
           const original = orThrow(originals[index]),
             copy = orThrow(copies[index]);
-          if (
-            original === null || copy === null ||
-            markOf(copy.settings).state === "promoted"
-          ) return;
-          await syncSettings(
-            link,
-            original.settings,
-            copy,
-            stageOf(markOf(copy.settings)),
-          );
+          if (original === null || copy === null) return;
+          const stored = mirrorStateOf(copy.settings);
+          if (stored.state === "promoted") return;
+          await syncSettings(clients, original.settings, copy, stageOf(stored));
         }),
       );
       return results.flatMap((each, index) =>

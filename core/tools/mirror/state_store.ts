@@ -1,6 +1,6 @@
-// The ledger: a flow's state on its target, in the compacted topic
-// `kq-mirror.SOURCE.internal`. Its partitions are the shares of the work; each holds
-// the entries of its own topics.
+// The state store: a flow's state on its target, in the compacted state topic
+// `kq-mirror.SOURCE.internal`. Each of its partitions is a shard of the work, and holds
+// the entries of that shard's topics.
 //
 //   key                     value, as JSON
 //   topic NAME              why it is stopped, what was missed
@@ -14,26 +14,23 @@
 //   writers NAME#ID         see `writers.ts`
 //   seen, seen#SELECTION    the source's state when it was last reached
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { partitionForKey } from "../../../platform/base/murmur2.ts";
-import { Serial } from "../../../platform/base/serial.ts";
-import type { Admin } from "../../../client/admin.ts";
-import type { TopicPartition } from "../../../client/metadata.ts";
-import {
-  type Place,
-  recordsFrom,
-} from "../../../client/batches/fetch_batches.ts";
-import type { Link } from "../link.ts";
-import type { KeyValue } from "./mm2_records.ts";
-import { ensureTopic, writeRecords } from "../sink/producing.ts";
-import { Outdated, TopicStoppedError } from "../topic_errors.ts";
-import { knownTopic, spansOf } from "../../../client/topic_lookups.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { partitionForKey } from "../../platform/base/murmur2.ts";
+import { Serial } from "../../platform/base/serial.ts";
+import type { Admin } from "../../client/admin.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
+import { type Place, recordsFrom } from "../../client/batches/fetch_batches.ts";
+import type { FlowClients } from "./clients.ts";
+import type { KeyValue } from "./offsets/mm2_records.ts";
+import { ensureTopic, writeRecords } from "./sink/producing.ts";
+import { StaleState, TopicStoppedError } from "./topic_errors.ts";
+import { knownTopic, spansOf } from "../../client/topic_lookups.ts";
 
 /** Stored data depends on it. */
-export const SHARE_COUNT = 8;
+export const SHARD_COUNT = 8;
 
-export function shareOf(topic: string): number {
-  return partitionForKey(encodeUtf8(topic), SHARE_COUNT);
+export function shardOf(topic: string): number {
+  return partitionForKey(encodeUtf8(topic), SHARD_COUNT);
 }
 
 interface TopicNote {
@@ -49,7 +46,7 @@ interface Seen {
   readonly ends: readonly (readonly [topic: string, ends: readonly number[]])[];
 }
 
-export interface Returning {
+export interface FailbackState {
   /** The offsets from which the mirror topic's records are copied back. */
   readonly starts: readonly number[];
   /** The source's records beyond the end of the mirror topic. */
@@ -58,7 +55,7 @@ export interface Returning {
 
 interface Skipped {
   readonly copyId: string;
-  readonly ranges: Returning["tail"];
+  readonly ranges: FailbackState["tail"];
 }
 
 /** A key and its text; `null` deletes the key. */
@@ -71,22 +68,24 @@ export function recordOf([key, text]: Entry): KeyValue {
   };
 }
 
-export async function ensureLedger({ target, flow }: Link): Promise<void> {
-  const name = flow.names.ledger;
+export async function ensureStateTopic(
+  { target, flow }: FlowClients,
+): Promise<void> {
+  const name = flow.names.stateTopic;
   await ensureTopic(target, {
     name,
-    partitionCount: SHARE_COUNT,
+    partitionCount: SHARD_COUNT,
     replicas: flow.config["offset.storage.replication.factor"],
   });
-  const count = knownTopic(target, name)?.partitions.length ?? SHARE_COUNT;
-  if (count >= SHARE_COUNT) return;
+  const count = knownTopic(target, name)?.partitions.length ?? SHARD_COUNT;
+  if (count >= SHARD_COUNT) return;
   throw new TopicStoppedError(
-    `${name} has ${count} partitions at ${flow.target.alias}: give it ${SHARE_COUNT}, and cleanup.policy=compact`,
+    `${name} has ${count} partitions at ${flow.target.alias}: give it ${SHARD_COUNT}, and cleanup.policy=compact`,
   );
 }
 
-/** The entries of one share, as far as they have been read. */
-export class Ledger {
+/** The entries of one shard, as far as they have been read. */
+export class StateStore {
   readonly place: TopicPartition;
   readonly #admin: Admin;
   readonly #reads = new Serial();
@@ -95,9 +94,9 @@ export class Ledger {
   #offset = 0;
   #topicId: string | undefined;
 
-  constructor(admin: Admin, topic: string, share: number) {
+  constructor(admin: Admin, topic: string, shard: number) {
     this.#admin = admin;
-    this.place = { topic, partition: share };
+    this.place = { topic, partition: shard };
   }
 
   /** Reads the committed entries. */
@@ -119,9 +118,8 @@ export class Ledger {
         const { records } of recordsFrom(this.#admin.cluster, from, end)
       ) {
         for (const { key, value } of records) {
-          if (key !== null) {
-            this.#take([decodeUtf8Lossy(key), value && decodeUtf8Lossy(value)]);
-          }
+          if (key === null) continue;
+          this.#apply([decodeUtf8Lossy(key), value && decodeUtf8Lossy(value)]);
         }
       }
       this.#offset = end;
@@ -137,7 +135,7 @@ export class Ledger {
       await this.read();
       if (this.#offset >= end) return;
       if (!await cluster.pause(attempt, deadlineMs)) {
-        throw new Outdated(`a transaction is open in ${this.place.topic}`);
+        throw new StaleState(`a transaction is open in ${this.place.topic}`);
       }
     }
   }
@@ -172,15 +170,12 @@ export class Ledger {
     ]]);
   }
 
-  returning(topic: string): Returning | null {
+  failback(topic: string): FailbackState | null {
     return this.#value(`returning ${topic}`);
   }
 
-  setReturning(topic: string, returning: Returning | null): Promise<void> {
-    return this.write([[
-      `returning ${topic}`,
-      returning && JSON.stringify(returning),
-    ]]);
+  setFailback(topic: string, failback: FailbackState): Promise<void> {
+    return this.write([[`returning ${topic}`, JSON.stringify(failback)]]);
   }
 
   /** Whether the topic was promoted and has not failed back, even if it was deleted since. */
@@ -272,14 +267,14 @@ export class Ledger {
 
   async write(entries: readonly Entry[]): Promise<void> {
     await writeRecords(this.#admin.cluster, this.place, entries.map(recordOf));
-    for (const entry of entries) this.#take(entry);
+    for (const entry of entries) this.#apply(entry);
   }
 
   #value<T>(key: string): T | null {
     return JSON.parse(this.slots(key).get("") ?? "null");
   }
 
-  #take([key, text]: Entry): void {
+  #apply([key, text]: Entry): void {
     const [subject, slot = ""] = key.split("#");
     const slots = this.#texts.get(subject) ?? new Map<string, string>();
     if (text !== null) this.#texts.set(subject, slots.set(slot, text));
