@@ -1,5 +1,7 @@
 // A child process that reads one request per line and writes one response per line.
 
+import { signalUnlessExited } from "./process.ts";
+
 /** Longer than any operation takes on a busy machine. */
 const CALL_TIMEOUT_MS = 90_000;
 
@@ -48,7 +50,10 @@ export class LineProcess {
 
   async close(): Promise<void> {
     await this.#writer.close().catch(() => {});
-    const killer = setTimeout(() => this.#child.kill("SIGKILL"), 5000);
+    const killer = setTimeout(
+      () => signalUnlessExited(this.#child, "SIGKILL"),
+      5000,
+    );
     await this.#child.status;
     clearTimeout(killer);
   }

@@ -13,6 +13,18 @@ export interface OutputFiles {
 const STOP_TIMEOUT_MS = 300_000;
 const LOG_TAIL_LINES = 12;
 
+/** A child can exit at any time before its status resolves, and `kill` then throws. */
+export function signalUnlessExited(
+  child: Deno.ChildProcess,
+  signal: Deno.Signal,
+): void {
+  try {
+    child.kill(signal);
+  } catch {
+    // It has exited.
+  }
+}
+
 /** A child process that can be signaled, awaited and stopped at any time. */
 export class ManagedProcess {
   /** Resolves to the exit code. */
@@ -78,11 +90,7 @@ export class ManagedProcess {
 
   /** Sends a signal, unless the process has exited. */
   signal(signal: Deno.Signal): void {
-    try {
-      if (!this.#hasEnded) this.#child.kill(signal);
-    } catch {
-      // It exited just now.
-    }
+    if (!this.#hasEnded) signalUnlessExited(this.#child, signal);
   }
 
   /** Sends a signal, and SIGKILL after the timeout. Returns the exit code. */

@@ -3,6 +3,7 @@
 // between.
 
 import type { BenchmarkEnsemble } from "../../harness/ensemble/benchmark_ensemble.ts";
+import { signalUnlessExited } from "../../harness/process.ts";
 
 export interface ZnodeLoadPlan {
   readonly sessionCount: number;
@@ -84,9 +85,7 @@ export class ZnodeLoad {
   }
 
   async stop(): Promise<void> {
-    try {
-      this.#process.kill("SIGKILL");
-    } catch { /* It ended by itself, and the run has failed already. */ }
+    signalUnlessExited(this.#process, "SIGKILL");
     await this.#process.status;
     this.#input.releaseLock();
     await this.#output.cancel();

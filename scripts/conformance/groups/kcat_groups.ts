@@ -3,6 +3,7 @@
 import { waitForValue } from "../../../core/testing/wait_until.ts";
 import { kcat } from "../suite/kcat_client.ts";
 import { fill, type GroupRun, makeTopic, same } from "./group_run.ts";
+import { signalUnlessExited } from "../../harness/process.ts";
 
 const PARTITIONS = 4;
 const PER_PARTITION = 50;
@@ -54,7 +55,7 @@ class KcatMember {
   async end(signal?: "SIGTERM"): Promise<string[]> {
     if (signal !== undefined) this.#child.kill(signal);
     const killer = setTimeout(
-      () => this.#child.kill("SIGKILL"),
+      () => signalUnlessExited(this.#child, "SIGKILL"),
       RUN_TIMEOUT_MS,
     );
     const { code } = await this.#child.status;

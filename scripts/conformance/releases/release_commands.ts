@@ -3,6 +3,7 @@
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { eventually } from "../../../core/testing/wait_until.ts";
+import { signalUnlessExited } from "../../harness/process.ts";
 
 /** The result of a finished command. */
 interface Said {
@@ -124,7 +125,10 @@ export class CommandScene {
       stdout: "piped",
       stderr: "piped",
     }).spawn();
-    const timer = setTimeout(() => child.kill("SIGTERM"), LIMIT_MS);
+    const timer = setTimeout(
+      () => signalUnlessExited(child, "SIGTERM"),
+      LIMIT_MS,
+    );
     // A command that reads no input may have exited already.
     const written = new Blob([input]).stream().pipeTo(child.stdin)
       .catch(() => {});

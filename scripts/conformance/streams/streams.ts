@@ -25,6 +25,7 @@ import { withProgram } from "../suite/java_program.ts";
 import type { WorkerClient } from "../suite/worker_client.ts";
 import type { KeyedRecord } from "../transactions/transaction_client.ts";
 import { javaTransactions } from "../transactions/transaction_suite.ts";
+import { signalUnlessExited } from "../../harness/process.ts";
 
 /** The column of the table. */
 export const STREAMS = "Kafka Streams 3.9.1";
@@ -172,11 +173,7 @@ class Application {
   }
 
   async kill(): Promise<void> {
-    try {
-      this.#child.kill("SIGKILL");
-    } catch {
-      // It has already exited.
-    }
+    signalUnlessExited(this.#child, "SIGKILL");
     await this.#child.status;
     await this.#reading;
     await this.#child.stdin.close().catch(() => {});

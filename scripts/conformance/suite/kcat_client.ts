@@ -12,6 +12,7 @@ import {
   type TextRecord,
   UnsupportedError,
 } from "./client.ts";
+import { signalUnlessExited } from "../../harness/process.ts";
 
 const KEY_SEPARATOR = "\u0001";
 const LARGE = String(16 * 1024 * 1024);
@@ -89,7 +90,10 @@ class KcatClient implements Client {
       stdout: "piped",
       stderr: "piped",
     }).spawn();
-    const killer = setTimeout(() => child.kill("SIGKILL"), RUN_TIMEOUT_MS);
+    const killer = setTimeout(
+      () => signalUnlessExited(child, "SIGKILL"),
+      RUN_TIMEOUT_MS,
+    );
     const output = child.output();
     const writer = child.stdin.getWriter();
     await writer.write(new TextEncoder().encode(stdin)).catch(() => {});
