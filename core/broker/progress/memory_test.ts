@@ -155,7 +155,7 @@ for (const [groupCount, partitionCount] of [[700, 1], [50, 40]]) {
     const observedCount = await fill(progress);
     const sizeBytes = retainedBytes() - beforeBytes;
     ok(observedCount > 0 && observedCount < groupCount, `${observedCount}`);
-    ok(sizeBytes < 3_200_000, `${sizeBytes} bytes`);
+    ok(sizeBytes < 3_100_000, `${sizeBytes} bytes`);
     ok(progress.progressOf(groupIds[0], "t", 0));
   });
 }

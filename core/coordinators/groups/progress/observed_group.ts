@@ -24,7 +24,7 @@ import { PartitionProgress, RESTART_MS } from "./partition_progress.ts";
 /** Upper bounds of the memory, which a test measures. */
 const GROUP_BYTES = 3500;
 const TOPIC_BYTES = 800;
-const PARTITION_BYTES = 1400;
+const PARTITION_BYTES = 1500;
 const OWNER_BYTES = 600;
 /** A stall is reported once it has been diagnosed for this long, so that a consumer can recover from an outage. */
 const STALL_CONFIRMATION_MS = 9 * SECOND_MS;
