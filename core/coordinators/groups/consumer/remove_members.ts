@@ -1,5 +1,5 @@
 // Removes members from a KIP-848 consumer group. If only classic protocol members remain, the
-// group is downgraded to a classic group.
+// group is downgraded to a classic group, where the migration policy and `group.max.size` allow it.
 //
 // The caller appends `removalRecords` to the shard, and then calls `rebalanceIfDowngraded`.
 

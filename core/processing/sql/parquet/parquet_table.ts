@@ -1,5 +1,5 @@
 // One or more Parquet files as a table. Its columns are those of all files, combined by name,
-// and then one for each NAME of the `NAME=VALUE` folders above the files.
+// and then a column for each Hive partition key (the `NAME=VALUE` folders above the files).
 
 import { castTo } from "../../values/cast.ts";
 import { looksLikeDate } from "../../values/iso_time.ts";
@@ -25,7 +25,7 @@ import {
 
 export interface ParquetTable {
   readonly columns: readonly Field[];
-  /** The columns that a scan does not need are NULL. */
+  /** The columns that a scan does not need may be NULL. */
   batches(scan?: Scan): AsyncGenerator<RowBatch>;
 }
 
@@ -44,7 +44,7 @@ export async function openParquet(
     });
     columns = addFileColumns(columns, file);
   }
-  const folders = sources.map((source) => byColumnName(foldersOf(source)));
+  const folders = sources.map((source) => normalizeNames(foldersOf(source)));
   for (const name of new Set(folders.flatMap((each) => [...each.keys()]))) {
     if (columns.some((column) => column.name === name)) continue;
     columns.push({ name, type: folderType(name, folders) });
@@ -53,6 +53,7 @@ export async function openParquet(
   async function* batches(scan?: Scan): AsyncGenerator<RowBatch> {
     let offset = 0;
     for (const [index, source] of sources.entries()) {
+      // A column that the file lacks has its folder's value, or NULL.
       const constantOf = ({ name, type }: Field) =>
         castTo(STRING, type)?.(folders[index].get(name) ?? null) ?? null;
       try {
@@ -83,7 +84,7 @@ function addFileColumns(
   return mergeFields(columns, fields, { addsFields: true, others: widen });
 }
 
-function byColumnName(values: FolderValues): FolderValues {
+function normalizeNames(values: FolderValues): FolderValues {
   const renamed = new Map<string, string | null>();
   for (const [name, text] of values) {
     renamed.set(isPlainName(name) ? name.toUpperCase() : name, text);
@@ -94,11 +95,12 @@ function byColumnName(values: FolderValues): FolderValues {
 /** Infers the type of a folder column from its values for all files. */
 function folderType(name: string, folders: readonly FolderValues[]): SqlType {
   const texts = folders.flatMap((values) => values.get(name) ?? []);
+  // An integer has no leading zeros, and 18 digits always fit.
   if (texts.every((text) => /^(0|-?[1-9]\d{0,17})$/.test(text))) return BIGINT;
   return texts.some((text) => looksLikeDate(text)) ? DATE_TEXT : STRING;
 }
 
-/** Adds the file's name to the errors of decoding, and leaves those of the disk or store alone. */
+/** Adds the file's name to the errors of decoding, but not to errors of the disk or store, which have a `kind`. */
 function withFileName({ name }: ByteSource, error: unknown): unknown {
   return error instanceof Error && !("kind" in error)
     ? new RecordError(`${name} cannot be read as Parquet: ${error.message}`, {

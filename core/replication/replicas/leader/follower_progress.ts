@@ -1,24 +1,24 @@
 // What the leader of a partition knows of its followers, in one leader epoch.
 //
-// A follower's fetch offset shows its progress: it has all earlier records. It counts
-// as caught up as of the last time that offset was the leader's log end offset.
+// A follower's fetch offset shows its progress: it has all earlier records. It was last
+// caught up when the leader's log last ended at that offset.
 //
 // Source: Kafka documentation, "Replication"; KIP-16, KIP-903.
 
-/** Below every real offset, so a follower that has reported none holds the watermarks back. */
+/** Below every real offset, so a follower that has reported none holds the high and low watermarks back. */
 export const UNKNOWN_OFFSET = -1;
 
-/** Every fetch leads to `fetching`. Only the functions of this file change the state. */
+/** Every fetch leads to `fetching`. Only the functions of this file change the field `state`. */
 export type ProgressState =
   /** It started as an ISR member, and has the full lag time for its first fetch. */
   | "awaited"
-  /** It started outside the ISR, or its progress was discarded. It is not caught up. */
+  /** It started outside the ISR, or its progress was reset. It is not caught up. */
   | "unknown"
   /** It has reported its offsets. */
   | "fetching"
   /** The controller did not add it to the ISR. It may be about to stop, so no write waits for it. */
   | "rejected"
-  /** It was removed from the ISR. No write waits for it until it has caught up again. */
+  /** It was removed from the ISR. No write waits for it, and its next fetch resets `caughtUpMs`. */
   | "removed";
 
 /** One follower. */
@@ -28,19 +28,22 @@ export interface Progress {
   /** The broker epoch of the fetch that reported the offsets; -1, as in a request, for none. */
   brokerEpoch: number;
   /**
-   * Its log end offset. It never falls: a lower one discards the progress first.
-   * Both offsets are `UNKNOWN_OFFSET` if it is `awaited` or `unknown`, or was `removed` while `awaited`.
+   * Its log end offset. It never falls: a lower one resets the progress first.
+   * Both offsets are `UNKNOWN_OFFSET` until the first fetch after a start or a reset.
    */
   endOffset: number;
   /** Its log start offset. */
   startOffset: number;
-  /** When it was last caught up. It only rises, except that it restarts at `-Infinity` after a discard or a removal. */
+  /**
+   * When it was last caught up; `LeaderState.growing` also advances it. It falls only to
+   * `-Infinity`: on a reset, and at the first fetch after a removal.
+   */
   caughtUpMs: number;
   /** When it last fetched. If its next fetch reaches `leaderEndAtFetch`, it was caught up at this time. */
   fetchedMs: number;
   /** The leader's log end offset at `fetchedMs`. */
   leaderEndAtFetch: number;
-  /** The first and the last rejection since it left the ISR or was discarded. Unlike `rejected`, this outlasts a fetch. */
+  /** The times of the first and the last rejection. A removal or a reset clears them, but a fetch does not. */
   rejections: { readonly firstMs: number; readonly lastMs: number } | null;
 }
 
@@ -135,10 +138,10 @@ export function isCaughtUp(
 }
 
 /**
- * Whether the controller would probably reject a follower again. That is assumed for as long as
- * its rejections have lasted, so that a single one does not delay its return.
+ * Whether the controller would probably reject a follower again. No write waits for such a follower,
+ * but it may still be proposed. After the last rejection, this holds for as long as the rejections have lasted.
  */
-export function isKeptOut(
+export function isLikelyRejected(
   { rejections }: Progress,
   { nowMs, lagMaxMs }: { readonly nowMs: number; readonly lagMaxMs: number },
 ): boolean {

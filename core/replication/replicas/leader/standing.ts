@@ -9,7 +9,7 @@ import type { LeaveReason } from "../../metadata/state_changes.ts";
 import {
   hasReportedOffsets,
   isCaughtUp,
-  isKeptOut,
+  isLikelyRejected,
   type Progress,
 } from "./follower_progress.ts";
 
@@ -106,7 +106,7 @@ export function standingOf(
   // A follower that is about to join counts too, so that it can reach the high watermark.
   const counts = isProposed ||
     (state !== "rejected" && state !== "removed" &&
-      isCaughtUp(follower, facts) && !isKeptOut(follower, facts));
+      isCaughtUp(follower, facts) && !isLikelyRejected(follower, facts));
   // Records from before this leader epoch may have been acknowledged.
   if (endOffset < highWatermark || endOffset < epochStartOffset) {
     return outside("catching-up", counts);

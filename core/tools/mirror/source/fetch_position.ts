@@ -133,7 +133,7 @@ export class FetchPosition {
         return;
       }
     }
-    await this.reportReadFailure(error);
+    await this.recordReadFailure(error);
   }
 
   /**
@@ -142,7 +142,7 @@ export class FetchPosition {
    * @param hadSpace Whether the response had space for more records.
    * @returns Whether the leader has withheld records for too long.
    */
-  isStalled(hadSpace: boolean): boolean {
+  noteEmptyResponse(hadSpace: boolean): boolean {
     if (!hadSpace || this.#readableEnd <= this.#next) {
       this.#emptySinceMs = null;
       return false;
@@ -152,7 +152,7 @@ export class FetchPosition {
   }
 
   /** @param error `null` if the leader returns only empty responses. */
-  async reportReadFailure(error: KafkaError | null): Promise<void> {
+  async recordReadFailure(error: KafkaError | null): Promise<void> {
     const { cluster } = this.#source, { topic, partition } = this.partition;
     const place = { topic, partition, offset: this.#fetchOffset };
     this.partition.readFailure ??= {

@@ -45,7 +45,7 @@ class Leader {
 
 /** One Fetch request, and its outcome. */
 class Fetch {
-  /** Omits the partitions whose position has not moved, unless they have an error that is not retriable. */
+  /** For each partition whose position has moved, its batches. For each that has failed permanently, its error. */
   readonly results = new Map<MirroredPartition, FetchedBatches | Error>();
   /** Why the whole request failed. */
   error: Error | null = null;
@@ -54,6 +54,7 @@ class Fetch {
   constructor(readonly leader: Leader, readonly positions: FetchPosition[]) {}
 
   fail(position: FetchPosition, error: Error): void {
+    // The next fetch reads the last batch again, to detect that the source has diverged.
     position.needsValidation = true;
     this.needsMetadata = true;
     if (isRetriable(error) || isTransient(error)) return;
@@ -122,7 +123,7 @@ export class SourceReader {
       for (const [partition, result] of results) {
         const position = this.#positions.get(partition);
         if (position === undefined) continue; // Dropped during the fetch.
-        this.drop(partition);
+        this.#positions.delete(partition);
         if (result instanceof Error) all.errors.set(partition, result);
         else {
           // Adding it again moves it to the end.
@@ -177,7 +178,11 @@ export class SourceReader {
     this.wakeUp();
   }
 
-  /** @returns The partitions in the response. A fetch session omits those that have not changed. */
+  /**
+   * Sends the request, checks for stalled partitions, and waits for the rate limit.
+   *
+   * @returns The partitions in the response. A fetch session omits those that have not changed.
+   */
   async #send(
     { leader, positions }: Fetch,
   ): Promise<[FetchPosition, PartitionData][]> {
@@ -199,11 +204,13 @@ export class SourceReader {
       if (data !== undefined) found.push([positions[index], data]);
       byteCount += data?.records?.length ?? 0;
     }
+    // A fuller response may have left partitions out for lack of space.
     const hadSpace = byteCount < limits.maxBytes / 2;
     for (const [index, position] of positions.entries()) {
       const { errorCode = ErrorCode.NONE, records } = results[index] ?? {};
       if (errorCode !== ErrorCode.NONE || records?.length) continue;
-      if (position.isStalled(hadSpace)) await position.reportReadFailure(null);
+      const isStalled = position.noteEmptyResponse(hadSpace);
+      if (isStalled) await position.recordReadFailure(null);
     }
     await this.#rateLimit.throttle(byteCount);
     return found;
@@ -226,14 +233,14 @@ export class SourceReader {
     }
   }
 
-  /** A response has at most an eighth of a second's bytes under the rate limit. */
+  /** Limits a response to 125 ms of data at the rate limit. */
   #nextMaxBytes(leader: Leader): number {
     const nowMs = this.#source.cluster.host.clock.monotonicMs();
-    const lastMs = nowMs - leader.sentMs;
+    const elapsedMs = nowMs - leader.sentMs;
     leader.sentMs = nowMs;
     const { bytesPerSecond } = this.#rateLimit;
     const limit = Math.min(RESPONSE_MAX_BYTES, bytesPerSecond / 8);
-    return leader.maxBytes = nextFetchBytes(leader.maxBytes, lastMs, limit);
+    return leader.maxBytes = nextFetchBytes(leader.maxBytes, elapsedMs, limit);
   }
 
   /** Finds the current leaders, and backs off. Its callers share one run, in `#refreshing`. */
