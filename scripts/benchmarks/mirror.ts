@@ -22,6 +22,7 @@ import {
 } from "../harness/java/mirror_maker.ts";
 import { cpuSeconds, memoryMb, timedSilently } from "../harness/probe.ts";
 import { middle, printTable, type Row } from "./report/table.ts";
+import { signalUnlessExited } from "../harness/process.ts";
 
 const RECORDS = Number(Deno.env.get("KQ_BENCH_RECORDS") ?? 4_000_000);
 const TOPICS = Number(Deno.env.get("KQ_BENCH_TOPICS") ?? 1000);
@@ -73,7 +74,7 @@ async function mirroring<T>(
   try {
     return await measure(child.pid);
   } finally {
-    child.kill(side === "java" ? "SIGKILL" : "SIGTERM");
+    signalUnlessExited(child, side === "java" ? "SIGKILL" : "SIGTERM");
     await child.status;
   }
 }

@@ -6,6 +6,7 @@ import { createAdmin, createConsumer } from "../../../library.ts";
 import { startKq, stopCleanly } from "../../harness/brokers/single_broker.ts";
 import { kafkaClassPath, toolArgs } from "../../harness/java/apache_kafka.ts";
 import { compileProgram } from "../../harness/java/compile.ts";
+import { signalUnlessExited } from "../../harness/process.ts";
 
 const PORT = Number(Deno.env.get("KQ_PORTS")?.split("-")[0] ?? 29496);
 const LOOK_MS = 200;
@@ -73,7 +74,7 @@ export async function withPrograms(
 }
 
 export async function kill(program: Deno.ChildProcess): Promise<void> {
-  program.kill("SIGKILL");
+  signalUnlessExited(program, "SIGKILL");
   await program.status;
 }
 

@@ -53,7 +53,7 @@ class KcatMember {
 
   /** Waits for it to exit, after sending the signal if one is given. */
   async end(signal?: "SIGTERM"): Promise<string[]> {
-    if (signal !== undefined) this.#child.kill(signal);
+    if (signal !== undefined) signalUnlessExited(this.#child, signal);
     const killer = setTimeout(
       () => signalUnlessExited(this.#child, "SIGKILL"),
       RUN_TIMEOUT_MS,

@@ -10,6 +10,7 @@ import { KAFKA_4 } from "../../harness/java/apache_kafka.ts";
 import { JavaTools } from "../../harness/java/java_tools.ts";
 import { javaTools } from "../suite/java_client.ts";
 import { type GroupRun, makeTopic, same } from "./group_run.ts";
+import { signalUnlessExited } from "../../harness/process.ts";
 
 const PRODUCER = "org.apache.kafka.tools.VerifiableProducer";
 const CONSUMER = "org.apache.kafka.tools.VerifiableConsumer";
@@ -203,7 +204,7 @@ function mortalMember(run: GroupRun, options: MemberOptions): Member {
   return {
     events: () => Promise.resolve(eventsOf(out)),
     end: async () => {
-      child.kill("SIGKILL");
+      signalUnlessExited(child, "SIGKILL");
       await child.status;
       await read;
       return eventsOf(out);
