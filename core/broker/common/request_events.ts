@@ -117,7 +117,7 @@ export function noteRejectedAppend(
 const UNCONFIRMED_CAUSES: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.REQUEST_TIMED_OUT,
-    "the request timed out before the ISR had replicated them",
+    "the request timed out, or this broker shut down, before the ISR had replicated them",
   ],
   [ErrorCode.NOT_LEADER_OR_FOLLOWER, "this broker then stopped leading"],
   [ErrorCode.KAFKA_STORAGE_ERROR, "the disk did not confirm the write"],
