@@ -88,7 +88,8 @@ Deno.test("a cluster starts with one command, and restarts on its data however i
       ...["consume", "t", "--until-end", "-b", bootstrap],
     ]);
     equal(read.stdout, "one\n", read.stderr);
-    equal((await kq("wait", "cluster", "--healthy")).exitCode, 0);
+    // The cluster is ready once a quorum of the ensemble serves, but health requires all its servers.
+    equal((await kq("wait", "cluster", "--healthy", "--ensemble")).exitCode, 0);
     const well = await kq("cluster", "health", "--json");
     equal(well.exitCode, 0, well.stdout + well.stderr);
     const { controllerId, isHealthy } = JSON.parse(well.stdout);
