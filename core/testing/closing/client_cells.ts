@@ -110,8 +110,8 @@ const CLIENTS: Readonly<
       ...config,
       "application.id": id,
       "state.dir": folder,
-      // Its close waits this long for a commit.
-      "default.api.timeout.ms": "5000",
+      // Its close waits this long for a commit. Its start has the same limit, while hundreds of clients connect.
+      "default.api.timeout.ms": "15000",
     }, { onWarning() {}, onState() {} });
     let started: Promise<unknown> | undefined;
     return {
