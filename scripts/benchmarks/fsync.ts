@@ -92,11 +92,16 @@ async function round(
   for (const [index, load] of loads.entries()) {
     const topic = `synced-${index}`;
     for (const broker of brokers) {
+      const bootstrap = ["-b", `127.0.0.1:${broker.port}`];
       await timed(builds[0], [
-        ...["topic", "create", topic, "-b", `127.0.0.1:${broker.port}`],
+        ...["topic", "create", topic, ...bootstrap],
         ...["--partitions", `${load.partitionCount}`],
         ...["--config", "flush.messages=1"],
       ]);
+      // Kafka confirms a new topic before it leads all partitions, and the load does not retry.
+      if (broker === brokers[labels.indexOf(KAFKA)]) {
+        await timed(builds[0], ["consume", topic, "--until-end", ...bootstrap]);
+      }
       await produce(broker, load, topic, WARM_UP_SECONDS);
     }
     results.push([]);
