@@ -208,36 +208,6 @@ test("a terminal asks before a retention time that lacks its unit", async (clust
   await cluster.kq("config set topic t retention.ms=7");
 });
 
-test("an unanswered question about retention stops only a typed command", async (cluster) => {
-  await cluster.fill("t");
-  for (
-    const [caller, exitCode, prompt] of [
-      ["person", 3, /\[y\/N\]/],
-      ["script", 0, /Continuing in 10 s[^]*Continuing in {2}1 s/],
-      ["background", 0, /^(?![^]*Continu)/],
-    ] as const
-  ) {
-    const process = new FakeProcess({
-      stdinIsTerminal: true,
-      stdinStaysOpen: true,
-    });
-    Object.assign(process, { caller, stderrIsTerminal: true });
-    const running = cluster.attempt("config set topic t retention.ms=7", {
-      process,
-    });
-    await cluster.sleep(15_000);
-    equal(
-      /retention/.test(await cluster.kq("config get topic t")),
-      exitCode === 0,
-      caller,
-    );
-    process.endStdin();
-    equal((await running).exitCode, exitCode);
-    match(process.stderr, prompt);
-    await cluster.kq("config unset topic t retention.ms");
-  }
-});
-
 test("no hint is destructive, or changes the unit", async (cluster) => {
   match(await typed(cluster, "group rename"), /kq offset copy/);
   match(await typed(cluster, "topic lsit"), /did you mean "topic list"/);

@@ -104,42 +104,23 @@ Deno.test("a job commits for the group in its client file, unless another progra
     match(await cluster.kq("offset export job"), /^t,0,3$/m);
   }));
 
-Deno.test("a typed pipeline does not commit for the group in a client file", () =>
-  CommandCluster.run(async (cluster) => {
-    await cluster.fill("t");
-    await cluster.kq("offset seek app t:0 1 --execute");
-    const process = new FakeProcess();
-    process.caller = "person";
-    const settings = ["group.id=app"];
-    const { stdout, stderr } = await cluster.attempt("consume t:0 -n 1", {
-      settings,
-      process,
-    });
-    equal(stdout, "b\n");
-    match(stderr, /--commit joins it and commits/);
-    equal(await cluster.kq("offset export app"), "t,0,1\n");
-  }));
-
 Deno.test("--commit and --no-commit replace the guess", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.fill("t");
     for (
-      const [caller, flags, value, offset] of [
-        ["person", "--commit", "a", 1],
-        ["script", "--no-commit", "b", 1],
-        ["script", "--no-commit --group app", "b", 1],
+      const [flags, value, offset] of [
+        ["--commit", "a", 1],
+        ["--no-commit", "b", 1],
+        ["--no-commit --group app", "b", 1],
         [
-          "person",
           "--commit --from-beginning -X enable.auto.commit=false",
           "b",
           2,
         ],
       ] as const
     ) {
-      const process = Object.assign(new FakeProcess(), { caller });
       const { stdout } = await cluster.attempt(`consume t:0 -n 1 ${flags}`, {
         settings: ["group.id=app"],
-        process,
       });
       equal(stdout, `${value}\n`, flags);
       equal(await cluster.kq("offset export app"), `t,0,${offset}\n`, flags);

@@ -48,7 +48,6 @@ for (
           stdinIsTerminal: isTyped,
         });
         process.stderrIsTerminal = isTyped;
-        if (isTyped) process.caller = "person";
         const code = await run(`${line} ${id}`.split(" "), {
           host: world.host,
           process,

@@ -47,7 +47,6 @@ Deno.test("redrive warns of a missing target, and asks a person", () =>
     );
     const process = new FakeProcess({ stdin: "n\n", stdinIsTerminal: true });
     process.stderrIsTerminal = true;
-    process.caller = "person";
     equal(
       await run(`${line} -b ${a.bootstrap}`.split(" "), {
         host,

@@ -142,7 +142,6 @@ Deno.test("a copy continues without duplicates after Ctrl-C and after kill -9", 
             stdin: "y\n",
             stdinIsTerminal: true,
           });
-          process.caller = "person";
           const { host } = world.user;
           equal(
             await run(`${line} -b ${a.bootstrap}`.split(" "), {

@@ -32,14 +32,11 @@ export interface Program {
   readonly since?: string;
   /** Whether it uses a release's own files, and so runs once for each release. */
   readonly usesRelease: boolean;
-  /** Whether it is a shell script, which can run on a terminal. */
-  readonly isScript?: true;
   /**
    * @param root The source tree of the kq to use.
    * @param release A folder in testdata/released/.
-   * @param hasTerminal Standard input and error are a terminal. Standard output is still captured.
    */
-  run(root: string, release: string, hasTerminal?: boolean): Promise<Offers>;
+  run(root: string, release: string): Promise<Offers>;
 }
 
 export const programs: readonly Program[] = [
@@ -62,14 +59,10 @@ function shellProgram(file: string): Program {
     name: file.replace(/\.sh$/, ""),
     usesRelease: text.includes("$RELEASE"),
     since: /^# Since (v.*)\.$/m.exec(text)?.[1],
-    isScript: true,
-    async run(root, release, hasTerminal = false) {
+    async run(root, release) {
       const offers: Offers = {};
       for (const session of text.split(/^(?=## )/m)) {
-        Object.assign(
-          offers,
-          await runSession(session, root, release, hasTerminal),
-        );
+        Object.assign(offers, await runSession(session, root, release));
       }
       return offers;
     },
@@ -80,10 +73,8 @@ async function runSession(
   text: string,
   root: string,
   release: string,
-  hasTerminal: boolean,
 ): Promise<Offers> {
   await using shell = new Shell(root);
-  shell.hasTerminal = hasTerminal;
   cpSync(`${FOLDER}/files`, shell.work, { recursive: true });
   const names = [
     "localhost:9092",

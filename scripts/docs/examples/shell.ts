@@ -6,7 +6,6 @@ import { existsSync } from "node:fs";
 import { decodeUtf8Lossy } from "../../../core/platform/base/bytes.ts";
 import { FakeProcess } from "../../../core/testing/fakes/fake_process.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { runOnTerminal } from "../../../core/testing/pseudo_terminal.ts";
 import { ExitCode } from "../../../core/tools/cli/exit_code.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 import {
@@ -59,8 +58,6 @@ export class Shell implements AsyncDisposable {
   readonly masks: RegExp[] = [];
   /** Further environment variables. */
   readonly env: Record<string, string> = {};
-  /** Whether commands run on a pseudo-terminal on which nobody types. */
-  hasTerminal = false;
   readonly #root: string;
   readonly #state = `${this.work}/.shell`;
   readonly #previousFolder = Deno.cwd();
@@ -121,12 +118,14 @@ export class Shell implements AsyncDisposable {
       await (typeof earlier === "string" ? this.run(earlier) : earlier());
     }
     // Variables and `$?` carry over to the next command.
-    const script = `[ -t 1 ] || exec >"$EXAMPLE_STATE/screen" 2>&1
+    const script = `exec >"$EXAMPLE_STATE/screen" 2>&1
       . "$EXAMPLE_STATE/variables"
       trap 'export -p | grep -v " SHLVL=" >"$EXAMPLE_STATE/variables"' EXIT
       set -a -o pipefail
       (exit ${this.#exitCode})\n${this.localize(command)}`;
-    const options = {
+    const { code } = await new Deno.Command("bash", {
+      args: ["-c", script],
+      stdin: "null",
       clearEnv: true,
       env: {
         PATH: `${import.meta.dirname}/bin:${ROOT}examples/runbooks:${
@@ -139,17 +138,8 @@ export class Shell implements AsyncDisposable {
         EXAMPLE_PORT: String(this.#listener.addr.port),
         ...this.env,
       },
-    };
-    const { code, screen } = this.hasTerminal
-      ? await runOnTerminal(script, options)
-      : {
-        code: (await new Deno.Command("bash", {
-          ...options,
-          args: ["-c", script],
-          stdin: "null",
-        }).output()).code,
-        screen: Deno.readTextFileSync(`${this.#state}/screen`),
-      };
+    }).output();
+    const screen = Deno.readTextFileSync(`${this.#state}/screen`);
     this.#exitCode = code;
     return { exitCode: code, output: this.delocalize(screen) };
   }
