@@ -82,7 +82,9 @@ export function describeTopicConfig(
   );
   // Apache Kafka would reject kq's own settings from tools that copy all of a topic's.
   const shown = topicConfig.keys.filter((name) =>
-    !name.startsWith("mirror.") || overrides.has(name)
+    name === "write.caching"
+      ? overrides.has(name) || config[name]
+      : !name.startsWith("mirror.") || overrides.has(name)
   );
   const entries = shown.filter(isWanted).map((name) => {
     const row: ConfigRow = topicConfig.row(name)!;

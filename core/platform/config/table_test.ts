@@ -124,6 +124,7 @@ const NOT_SHOWN_THERE = [
   "remote.log.storage.credentials.file",
   "remote.log.storage.url",
   "super.users",
+  "write.caching",
   // Kafka 4.4 has these.
   "cordoned.log.dirs",
   "group.consumer.assignment.interval.ms",

@@ -1398,6 +1398,15 @@ export const brokerRowsUsed = {
     doc: "Whether a replica outside the ISR may become leader as a last " +
       "resort, which may lose records.",
   },
+  "write.caching": {
+    type: "boolean",
+    default: false,
+    importance: "medium",
+    dynamic: "cluster-wide",
+    doc: "Whether records and offset commits are acknowledged before they " +
+      "are on disk, so that a power cut can lose them; a topic can override " +
+      "it. Specific to kq.",
+  },
   "zookeeper.connect": {
     type: "string",
     default: null,

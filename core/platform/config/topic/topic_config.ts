@@ -394,6 +394,15 @@ export const topicConfig = configTable({
     doc: "Whether a replica outside the ISR may become leader as a last " +
       "resort, which may lose records.",
   },
+  "write.caching": {
+    type: "boolean",
+    default: false,
+    importance: "medium",
+    dynamic: "cluster-wide",
+    synonyms: ["write.caching"],
+    doc: "Whether acks=all is acknowledged before the records are on disk, " +
+      "so that a power cut can lose them. Specific to kq.",
+  },
 });
 
 /** A topic's configuration by Kafka's own setting names. */
