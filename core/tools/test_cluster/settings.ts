@@ -78,6 +78,8 @@ export async function setUpCluster(
     "transaction.state.log.min.isr": "1",
     "super.users": options.sasl ? "User:admin" : "User:ANONYMOUS",
     "fault.injection.enable": String(options.faults ?? false),
+    // The data is deleted when the cluster stops.
+    "write.caching": "true",
   };
   const brokers = ports.map((port) => `${LOOPBACK}:${port}`);
   const bootstrapServers = brokers.join();
