@@ -1,7 +1,7 @@
 // How many of its possible cases a test tries: an evenly spread sample in the test suite,
 // and all of them with scripts/thorough.
 
-const isThorough = Deno.env.get("KQ_THOROUGH") === "1";
+export const isThorough: boolean = Deno.env.get("KQ_THOROUGH") === "1";
 
 /** How many cases a test tries: `some` of them, or all. */
 export function caseCount(some: number, all: number): number {

@@ -73,7 +73,6 @@ const LAYERS: readonly string[] = [
     folders?.split(" ").map((folder) => `core/${name}/${folder}/`) ??
       [`core/${name}/`]
   ),
-  "core/host/deno_host.ts", // A released import path.
   "library.ts",
   "testing.ts",
   "commands/",

@@ -1,10 +1,9 @@
 // Runs users' programs, and returns the values that they get: exit codes and standard output.
 //
 // Each file in programs/ has one bash command per line, which may use the functions of
-// programs/files/functions.sh. Each `localhost:PORT` stands for a free port. A recorded line must not change.
+// programs/files/functions.sh. Each `localhost:PORT` stands for a free port.
 //
 //   ## TITLE            starts a new session, in a new folder
-//   # Since v1.2.3.     earlier releases cannot run this program
 //   COMMAND # varies    only the exit code and the names and types of JSON fields count
 
 import { createHash } from "node:crypto";
@@ -15,6 +14,7 @@ import type { Offers } from "./offers.ts";
 import { fieldsOf, valuesOf } from "./outcomes.ts";
 import { freeAddress } from "./servers.ts";
 import { BROKER_FLAGS } from "./session.ts";
+import { THIS_TREE } from "./source_tree.ts";
 import { sqlFunctionResults } from "./sql_functions.ts";
 
 const FOLDER = `${import.meta.dirname}/programs`;
@@ -28,41 +28,28 @@ const PRINTS_JSON_REPORT =
 
 export interface Program {
   readonly name: string;
-  /** The first release that can run it. */
-  readonly since?: string;
-  /** Whether it uses a release's own files, and so runs once for each release. */
-  readonly usesRelease: boolean;
-  /**
-   * @param root The source tree of the kq to use.
-   * @param release A folder in testdata/released/.
-   */
-  run(root: string, release: string): Promise<Offers>;
+  /** @param release The folder in testdata/released/ whose data and examples it may use. */
+  run(release: string): Promise<Offers>;
 }
 
 export const programs: readonly Program[] = [
   ...readdirSync(FOLDER)
     .filter((file) => file.endsWith(".sh")).sort().map(shellProgram),
-  { name: "functions", usesRelease: false, run: sqlFunctionResults },
-  { name: "aliases", usesRelease: false, run: flagAliases },
+  { name: "functions", run: sqlFunctionResults },
+  { name: "aliases", run: flagAliases },
 ];
-
-/** Whether a release, such as `v1.2.3`, is new enough for a program. */
-export function canRun(release: string, { since = "" }: Program): boolean {
-  // A candidate comes before its release, and has no record.
-  if (release.startsWith(`${since}-`)) return false;
-  return release.localeCompare(since, "en", { numeric: true }) >= 0;
-}
 
 function shellProgram(file: string): Program {
   const text = Deno.readTextFileSync(`${FOLDER}/${file}`);
   return {
     name: file.replace(/\.sh$/, ""),
-    usesRelease: text.includes("$RELEASE"),
-    since: /^# Since (v.*)\.$/m.exec(text)?.[1],
-    async run(root, release) {
+    async run(release) {
       const offers: Offers = {};
       for (const session of text.split(/^(?=## )/m)) {
-        Object.assign(offers, await runSession(session, root, release));
+        Object.assign(
+          offers,
+          await runSession(session, release),
+        );
       }
       return offers;
     },
@@ -71,10 +58,9 @@ function shellProgram(file: string): Program {
 
 async function runSession(
   text: string,
-  root: string,
   release: string,
 ): Promise<Offers> {
-  await using shell = new Shell(root);
+  await using shell = new Shell();
   cpSync(`${FOLDER}/files`, shell.work, { recursive: true });
   const names = [
     "localhost:9092",
@@ -83,7 +69,7 @@ async function runSession(
   ];
   for (const name of new Set(names)) shell.addresses.set(name, freeAddress());
   Object.assign(shell.env, {
-    ROOT: root,
+    ROOT: THIS_TREE,
     RELEASE: release,
     DENO: Deno.execPath(),
     DENO_DIR: Deno.env.get("DENO_DIR") ?? "",

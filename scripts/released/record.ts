@@ -4,13 +4,9 @@
 // each scenario in scenarios/; its examples; the library's declarations; and the values that
 // each program in programs/ gets.
 //
-// usage: scripts/deno run -A scripts/released/record.ts NAME [CHECKOUT [PROGRAM…]]
-//
-// With the checkout of an earlier release, it records only programs. Use that after adding one.
-// The name `declarations` in place of a program records that checkout's declarations.
+// usage: scripts/deno run -A scripts/released/record.ts NAME
 
 import { rmSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { commands } from "../../commands/mod.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
@@ -21,20 +17,19 @@ import { readDeclarations } from "./declarations/read.ts";
 import { offersOfLibrary } from "./library.ts";
 import { type Offers, offersOfTables } from "./offers.ts";
 import { offersOfData, offersOfSessions } from "./outcomes.ts";
-import { canRun, programs } from "./programs.ts";
+import { programs } from "./programs.ts";
+import { RECORDS, writeRecord } from "./records.ts";
 import { scenarios } from "./scenarios/mod.ts";
 import { recordScenario, verifyScenario } from "./scenarios/scenario.ts";
 import { startBroker } from "./servers.ts";
 import { THIS_TREE } from "./source_tree.ts";
 
-const [name, checkout, ...selected] = Deno.args;
+const [name] = Deno.args;
 if (name === undefined) {
-  console.error("usage: record.ts NAME [CHECKOUT [PROGRAM…]]");
+  console.error("usage: record.ts NAME");
   Deno.exit(2);
 }
-const target = fileURLToPath(
-  new URL(`../../testdata/released/${name}`, import.meta.url),
-);
+const target = `${RECORDS}/${name}`;
 const work = await Deno.makeTempDir({ prefix: "kq-released-" });
 await Deno.mkdir(`${target}/programs`, { recursive: true });
 
@@ -52,17 +47,6 @@ async function twice(run: (work: string) => Promise<Offers>): Promise<Offers> {
       subject,
       facts.filter((fact) => second[subject].includes(fact)),
     ]),
-  );
-}
-
-/** Writes a JSON file with one subject per line. */
-async function writeOffers(file: string, offers: Offers): Promise<void> {
-  const lines = Object.entries(offers).map(([subject, facts]) =>
-    `${JSON.stringify(subject)}: ${JSON.stringify(facts)}`
-  );
-  await Deno.writeTextFile(
-    `${target}/${file}.json`,
-    `{\n${lines.join(",\n")}\n}\n`,
   );
 }
 
@@ -91,40 +75,36 @@ async function recordInterfacesAndData(): Promise<void> {
   await broker.stop();
   await Deno.remove(`${work}/first`, { recursive: true });
 
-  const offers = {
+  writeRecord(name, "offers", {
     ...await offersOfTables(),
     ...await offersOfLibrary(),
     ...sessions,
-    ...await twice((folder) => offersOfData(target, folder)),
-  };
-  await writeOffers("offers", offers);
+  });
+  writeRecord(
+    name,
+    "data",
+    await twice((folder) => offersOfData(target, folder)),
+  );
 
   for (const scenario of scenarios) {
     await Deno.remove(`${work}/first`, { recursive: true });
     await recordScenario(scenario, target, `${work}/${scenario.name}`);
-    await writeOffers(
+    writeRecord(
+      name,
       scenario.name,
       await twice((folder) => verifyScenario(scenario, target, folder)),
     );
   }
 }
 
-async function recordPrograms(root: string): Promise<void> {
-  await keep("examples", `${root}examples`);
-  for (const program of programs) {
-    if (selected.length > 0 && !selected.includes(program.name)) continue;
-    if (!canRun(name, program)) continue;
-    await writeOffers(
-      `programs/${program.name}`,
-      await twice(() => program.run(root, target)),
-    );
-  }
+await recordInterfacesAndData();
+writeRecord(name, "declarations", (await readDeclarations(THIS_TREE)).facts);
+await keep("examples", `${THIS_TREE}examples`);
+for (const program of programs) {
+  writeRecord(
+    name,
+    `programs/${program.name}`,
+    await twice(() => program.run(target)),
+  );
 }
-
-if (checkout === undefined) await recordInterfacesAndData();
-const root = `${Deno.realPathSync(checkout ?? THIS_TREE)}/`;
-if (checkout === undefined || selected.includes("declarations")) {
-  await writeOffers("declarations", (await readDeclarations(root)).facts);
-}
-await recordPrograms(root);
 await Deno.remove(work, { recursive: true });

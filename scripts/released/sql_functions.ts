@@ -1,7 +1,10 @@
 // The result and type of each call in programs/functions.txt, in bounded and in streaming queries.
 
 import { decodeUtf8, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { scopeOf } from "../../core/processing/sql/engine/apply.ts";
+import { persistentQuery } from "../../core/processing/sql/topology/persistent_query.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
+import { SqlSession } from "../../core/testing/fixtures/sql_session.ts";
 import type { Offers } from "./offers.ts";
 import { freeAddress } from "./servers.ts";
 import { runFromTree } from "./source_tree.ts";
@@ -14,7 +17,7 @@ export const SQL_CALLS: readonly string[] = Deno.readTextFileSync(
 const ARGS = [1, 2, 2, 7];
 
 /** A call that a kind of query rejects has no facts, so later releases may accept it. */
-export async function sqlFunctionResults(root: string): Promise<Offers> {
+export async function sqlFunctionResults(): Promise<Offers> {
   const env = { KQ_BOOTSTRAP_SERVER: freeAddress() };
   const offers: { [call: string]: string[] } = {};
   for (const call of SQL_CALLS) {
@@ -26,13 +29,11 @@ export async function sqlFunctionResults(root: string): Promise<Offers> {
     })) AS s (arg)`;
     const process = new FakeProcess({ env });
     const exitCode = await runFromTree(
-      root,
       ["sql", query, "-o", "ndjson"],
       process,
     );
     offers[`bounded ${call}`] = exitCode === 0 ? [process.stdout] : [];
-    offers[`streaming ${call}`] = await streamingResults(
-      root,
+    offers[`streaming ${call}`] = streamingResults(
       isAggregate
         ? `CREATE TABLE r AS SELECT k, ${columns} FROM s GROUP BY k;`
         : `CREATE STREAM r AS SELECT k, ${columns} FROM s;`,
@@ -42,19 +43,10 @@ export async function sqlFunctionResults(root: string): Promise<Offers> {
   return offers;
 }
 
-async function streamingResults(
-  root: string,
+function streamingResults(
   statement: string,
   args: readonly number[],
-): Promise<string[]> {
-  const sql = `${root}core/processing/sql`;
-  const { SqlSession } = await import(
-    `${root}core/testing/fixtures/sql_session.ts`
-  );
-  const { scopeOf } = await import(`${sql}/engine/apply.ts`);
-  const { persistentQuery } = await import(
-    `${sql}/topology/persistent_query.ts`
-  );
+): string[] {
   const session = new SqlSession().run(
     "CREATE STREAM s (k STRING KEY, arg INT) WITH (kafka_topic='s', value_format='json');",
   );
@@ -64,11 +56,10 @@ async function streamingResults(
     if ((error as Error).name === "SqlError") return [];
     throw error;
   }
-  // 0.9.9 has another name for the context.
-  const { catalog, sqlContext = session["surroundings"] } = session;
+  const { catalog, sqlContext } = session;
   const [query] = catalog.queries.values();
   const run = persistentQuery(query, scopeOf(catalog, sqlContext));
-  const records: { value: Uint8Array }[] = args.flatMap((arg, offset) =>
+  const records = args.flatMap((arg, offset) =>
     run.push("s", {
       key: encodeUtf8("k"),
       value: encodeUtf8(JSON.stringify({ arg })),
@@ -78,5 +69,5 @@ async function streamingResults(
       offset,
     })
   );
-  return [records.map(({ value }) => decodeUtf8(value)).join("\n")];
+  return [records.map(({ value }) => decodeUtf8(value!)).join("\n")];
 }

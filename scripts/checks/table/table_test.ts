@@ -11,7 +11,7 @@ const TOOLS = [
   /^scripts\/(benchmarks|docs|generate)\//,
   /^scripts\/conformance\/sql$/,
   /^scripts\/packaging\/(try_compose|verify)$/,
-  /^scripts\/released\/record\.ts$/,
+  /^scripts\/released\/(record|retire)\.ts$/,
 ];
 
 const listed = new Set(CHECKS.flatMap(programsOf));

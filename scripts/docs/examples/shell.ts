@@ -6,7 +6,6 @@ import { existsSync } from "node:fs";
 import { decodeUtf8Lossy } from "../../../core/platform/base/bytes.ts";
 import { FakeProcess } from "../../../core/testing/fakes/fake_process.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { ExitCode } from "../../../core/tools/cli/exit_code.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 import {
   DEADLINE_MS,
@@ -58,7 +57,6 @@ export class Shell implements AsyncDisposable {
   readonly masks: RegExp[] = [];
   /** Further environment variables. */
   readonly env: Record<string, string> = {};
-  readonly #root: string;
   readonly #state = `${this.work}/.shell`;
   readonly #previousFolder = Deno.cwd();
   readonly #listener = Deno.listen({
@@ -68,9 +66,7 @@ export class Shell implements AsyncDisposable {
   readonly #serving = this.#serve();
   #exitCode = 0;
 
-  /** @param root The source tree that serves the `kq` commands. */
-  constructor(root: string = ROOT) {
-    this.#root = root;
+  constructor() {
     this.write(".shell/variables", "");
     Deno.chdir(this.work);
   }
@@ -175,7 +171,6 @@ export class Shell implements AsyncDisposable {
     const call = `${this.#state}/${name[0]}`;
     const words = (file: string): string[] =>
       Deno.readTextFileSync(`${call}/${file}`).split("\0").slice(0, -1);
-    const stdinIsTerminal = existsSync(`${call}/stdin-is-terminal`);
     const process = new RecordingProcess({
       env: {
         KQ_BOOTSTRAP_SERVER: this.addresses.get("localhost:9092"),
@@ -184,10 +179,7 @@ export class Shell implements AsyncDisposable {
       workingDirectory: this.work,
       stdin: Deno.readFileSync(`${call}/stdin`),
       stdoutIsTerminal: existsSync(`${call}/is-terminal`),
-      stdinIsTerminal,
-      stdinStaysOpen: stdinIsTerminal,
     });
-    process.stderrIsTerminal = existsSync(`${call}/stderr-is-terminal`);
     const exitCode = await this.#runKq(words("argv"), process);
     let position = 10_000;
     for (const [index, [descriptor, bytes]] of process.writes.entries()) {
@@ -203,7 +195,7 @@ export class Shell implements AsyncDisposable {
   async #runKq(argv: string[], process: FakeProcess): Promise<number> {
     argv.push(...byStart(this.extraFlags, `kq ${argv.join(" ")}`));
     let hasExited = false;
-    const running = runFromTree(this.#root, argv, process)
+    const running = runFromTree(argv, process)
       .finally(() => hasExited = true);
     const stop = (): Promise<number> => {
       process.signal("SIGTERM");
@@ -215,12 +207,6 @@ export class Shell implements AsyncDisposable {
         READY.test(process.stderr);
       if (isReady) this.services.push({ stop });
       if (isReady) return 0;
-      if (process.stderr.endsWith("[y/N] ")) {
-        // This question would wait forever. It counts as the missing --yes that it is without a terminal.
-        process.endStdin();
-        await running;
-        return ExitCode.USAGE;
-      }
       if (performance.now() > deadlineMs) {
         void stop();
         // The exit code of timeout(1).

@@ -38,7 +38,7 @@ async function previousRelease(): Promise<Setup["previous"]> {
     // A clone may lack the tags. scripts/release commits a version together with its record.
     await shell(
       'cd "$1"; mkdir -p "$2"; git archive "$(git log -1 --diff-filter=A --format=%H -- "$3")" | tar -x -C "$2"',
-      [ROOT, folder, `testdata/released/${PREVIOUS}/offers.json`],
+      [ROOT, folder, `testdata/released/${PREVIOUS}/stopped.tar.gz`],
     );
     await buildImage(folder, image);
   });

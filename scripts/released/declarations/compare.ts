@@ -1,11 +1,9 @@
 // Compares the library's declarations with those of a release.
 
-import type { Declarations } from "./read.ts";
-
-type Facts = Declarations["facts"];
+import type { Offers } from "../offers.ts";
 
 /** One line for each released fact that no longer holds. A removed member is one line. */
-export function breaksOf(released: Facts, now: Facts): string[] {
+export function breaksOf(released: Offers, now: Offers): string[] {
   const gone = Object.keys(released).filter((place) =>
     !Object.hasOwn(now, place)
   );

@@ -1,5 +1,4 @@
 # Flags that an action does not use, and the metadata of offsets.
-# Since v0.13.0.
 coordinator && cluster_broker 1 localhost:9092 authorizer.class.name=kafka.security.authorizer.AclAuthorizer super.users=User:ANONYMOUS offsets.topic.replication.factor=1 offsets.topic.num.partitions=1
 kq topic create a b c d -o name
 printf 'topic,partition,offset,metadata-base64\na,0,0,bm90ZQ==\n' | kq offset import - g --execute

@@ -1,5 +1,4 @@
 # Kafka's scripts with older flags, and when they fail.
-# Since v0.12.0.
 coordinator && cluster_broker 1 localhost:9092 authorizer.class.name=kafka.security.authorizer.AclAuthorizer allow.everyone.if.no.acl.found=true offsets.topic.replication.factor=1
 kq kafka-topics.sh --zookeeper localhost:2181 --create --topic orders
 kq kafka-topics.sh --zookeeper localhost:2181 --create --topic orders

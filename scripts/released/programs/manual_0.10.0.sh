@@ -1,5 +1,4 @@
 # The shell examples that the manual of 0.10.0 added.
-# Since v0.10.0.
 
 ## consume.md
 broker localhost:9092

@@ -1,5 +1,4 @@
 # The shell examples that the manual of 0.11.0 added.
-# Since v0.11.0.
 
 ## one broker
 broker localhost:9092 authorizer.class.name=kafka.security.authorizer.AclAuthorizer super.users=User:ANONYMOUS

@@ -1,5 +1,4 @@
 # The shell examples that the manual of 0.12.0 added.
-# Since v0.12.0.
 
 ## one broker
 broker localhost:9092 memory.limit.bytes=536870912 log.dirs=disk1,disk2

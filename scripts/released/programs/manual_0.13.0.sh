@@ -1,5 +1,4 @@
 # The shell examples that the manual of 0.13.0 added.
-# Since v0.13.0.
 
 ## one broker
 broker localhost:9092

@@ -1,5 +1,4 @@
 # The shell examples that the manual of 0.14.0 added.
-# Since v0.14.0.
 
 ## one broker
 kq broker start $BROKER_FLAGS --data "$PWD/data" listeners=PLAINTEXT://localhost:9092 >&2

@@ -1,5 +1,4 @@
 # The shell examples that the manual of 0.15.0 added.
-# Since v0.15.0.
 
 ## copy
 broker localhost:9092 log.retention.ms=-1

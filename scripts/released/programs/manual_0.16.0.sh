@@ -1,5 +1,4 @@
 # The shell examples that the manual of 0.16.0 added.
-# Since v0.16.0.
 
 ## repartition
 broker localhost:9092

@@ -1,5 +1,4 @@
 # The shell examples that the manual of 1.0.0 added.
-# Since v1.0.0.
 
 ## time order
 broker localhost:9092

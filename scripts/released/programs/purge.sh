@@ -1,5 +1,4 @@
 # Purges that name more records than the brokers can delete, or name them twice.
-# Since v0.13.0.
 cluster localhost:9092
 background second broker start $BROKER_FLAGS --override={broker.id=2,listeners=PLAINTEXT://localhost:9192,log.dirs=second,zookeeper.connect=$KQ_ZOOKEEPER}; kq wait cluster --brokers 2 --for 2m >&2
 kq topic create filed --replica-assignment 1 -o name && seq 3 | kq produce filed

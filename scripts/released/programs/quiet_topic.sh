@@ -1,5 +1,4 @@
 # A member waits at the end of a partition in which its group has not committed.
-# Since v0.14.0.
 broker localhost:9092 group.initial.rebalance.delay.ms=0
 kq topic create quiet --partitions 2 -o name && seq 5 | kq produce quiet --partition 1
 kq offset seek notifier quiet:0 0 --execute >&2

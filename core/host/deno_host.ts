@@ -1,2 +1,0 @@
-// A released import path. The code is in core/platform/host/.
-export * from "../platform/host/deno_host.ts";
