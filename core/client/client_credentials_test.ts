@@ -83,7 +83,12 @@ Deno.test("a client signs an assertion in place of a secret", async () => {
     };
     equal(jwt.keyId, "k");
     deepEqual(
-      checkJwt(jwt, [publicKey.export({ format: "jwk" })], rules, issuedMs),
+      await checkJwt(
+        jwt,
+        [publicKey.export({ format: "jwk" })],
+        rules,
+        issuedMs,
+      ),
       { name: "alice", endsMs: issuedMs + 300_000 },
     );
     await rejects(

@@ -337,6 +337,14 @@ Deno.test("frames before authentication must be small and arrive soon", () =>
     equal((await known.call(METADATA, 9, body)).topics.length, 3000);
   }, { "sasl.server.max.receive.size": "20000" }));
 
+/** A signature is verified off the event loop, so virtual time must not jump ahead meanwhile. */
+function inSmallSteps<T>(sim: SimHost, work: Promise<T>): Promise<T> {
+  let cancel: () => void;
+  const step = (): void => void (cancel = sim.loop.schedule(0.002, step));
+  step();
+  return work.finally(() => cancel());
+}
+
 Deno.test("a token authenticates its owner for as long as it is valid", async () => {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const keys = [{ ...publicKey.export({ format: "jwk" }), kid: "a" }];
@@ -364,7 +372,10 @@ Deno.test("a token authenticates its owner for as long as it is valid", async ()
       "sasl.oauthbearer.expected.audience": "kafka",
     });
     const client = await broker.connect(1);
-    const response = await logIn(client, new BearerClient(tokenFor(60)));
+    const response = await inSmallSteps(
+      sim,
+      logIn(client, new BearerClient(tokenFor(60))),
+    );
     equal(response.errorCode, 0, response.errorMessage ?? "");
     ok(
       response.sessionLifetimeMs > 50_000 &&
@@ -372,7 +383,10 @@ Deno.test("a token authenticates its owner for as long as it is valid", async ()
     );
     equal((await client.call(METADATA, 9, ALL_TOPICS)).brokers.length, 1);
     const late = await broker.connect(1);
-    const rejection = await logIn(late, new BearerClient(tokenFor(-60)));
+    const rejection = await inSmallSteps(
+      sim,
+      logIn(late, new BearerClient(tokenFor(-60))),
+    );
     equal(rejection.errorCode, 58);
     equal(rejection.errorMessage, '{"status":"invalid_token"}');
     match(broker.lines.join(), /token of "zoe" has expired/);

@@ -1,23 +1,20 @@
-// Verifies signed tokens (JWT), which carry a principal and an expiry time.
+// Verifies signed tokens (JWT), which carry a principal and an expiry time. jose parses a token and
+// verifies its signature. The claims are checked here, by Kafka's rules and the host's clock.
 //
-//   base64url(header) "." base64url(claims) "." base64url(signature)
-//
-// The key, never the token, determines how a signature is verified; the token may only
-// select one of the key's algorithms. Unsigned tokens and tokens signed with a shared
-// secret are not accepted here.
-//
-// Source: RFC 7515, 7518, 7519, 8037; what is asked of claims: KIP-768.
+// Source: RFC 7519; KIP-768.
 
-import type { JsonWebKey as NodeJwk, KeyObject } from "node:crypto";
-import { decodeBase64Url, decodeUtf8, encodeUtf8 } from "../../base/bytes.ts";
+import type { JWK } from "jose";
+import { decodeProtectedHeader } from "jose/decode/protected_header";
+import { compactVerify } from "jose/jws/compact/verify";
+import { decodeJwt } from "jose/jwt/decode";
 import { SaslError } from "./mechanism.ts";
 
 /** A public key as an issuer publishes it. */
-export type Jwk = NodeJwk & {
-  readonly kid?: string;
-  readonly alg?: string;
-  readonly use?: string;
-};
+export type Jwk = JWK;
+
+/** Unsigned tokens, and tokens that are signed with a shared secret, are not accepted here. */
+const ALGORITHMS = "RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA"
+  .split(" ");
 
 /** The requirements on a token's claims. */
 export interface JwtRules {
@@ -39,43 +36,26 @@ export interface JwtIdentity {
 
 /** A token's content before it is verified. */
 export interface ParsedJwt {
-  readonly algorithm: string;
+  readonly token: string;
+  readonly algorithm: string | undefined;
   /** `null` if it names no key. */
   readonly keyId: string | null;
-  readonly claims: { readonly [name: string]: unknown };
-  readonly signed: Uint8Array;
-  readonly signature: Uint8Array;
+  readonly claims: Claims;
 }
 
 type Claims = { readonly [name: string]: unknown };
 
 /** @throws {SaslError} If it is not a JWT. */
 export function parseJwt(token: string): ParsedJwt {
-  const parts = token.split(".");
   try {
-    if (parts.length !== 3) throw new TypeError();
-    const [header, claims] = parts.slice(0, 2).map((part) =>
-      JSON.parse(decodeUtf8(decodeBase64Url(part))) as Claims
-    );
-    if (typeof header.alg !== "string" || !isRecord(claims)) {
-      throw new TypeError();
-    }
+    const { alg, kid, crit } = decodeProtectedHeader(token);
     // Critical extensions must be understood, and none is supported here.
-    if (header.crit !== undefined) throw new TypeError();
-    return {
-      algorithm: header.alg,
-      keyId: typeof header.kid === "string" ? header.kid : null,
-      claims,
-      signed: encodeUtf8(`${parts[0]}.${parts[1]}`),
-      signature: decodeBase64Url(parts[2]),
-    };
+    if (crit !== undefined) throw new TypeError();
+    const keyId = typeof kid === "string" ? kid : null;
+    return { token, algorithm: alg, keyId, claims: decodeJwt(token) };
   } catch {
     throw new SaslError("the token is not a JWT");
   }
-}
-
-function isRecord(value: unknown): value is Claims {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /**
@@ -84,15 +64,23 @@ function isRecord(value: unknown): value is Claims {
  * @param keys The keys that it may be signed with.
  * @throws {SaslError} If the token is not valid.
  */
-export function checkJwt(
+export async function checkJwt(
   jwt: ParsedJwt,
   keys: readonly Jwk[],
   rules: JwtRules,
   nowMs: number,
-): JwtIdentity {
-  if (!keys.some((key) => isSignedBy(jwt, key))) {
-    throw new SaslError("the token is not signed by a key of its issuer");
-  }
+): Promise<JwtIdentity> {
+  await Promise.any(
+    keys.map((key) =>
+      compactVerify(jwt.token, key, { algorithms: ALGORITHMS })
+    ),
+  ).catch(({ errors: [cause] }: AggregateError) => {
+    throw new SaslError(
+      `the token is not signed by a key of its issuer${
+        cause ? `: ${cause.message}` : ""
+      }`,
+    );
+  });
   const { claims } = jwt;
   const name = principalOf(claims, rules.nameClaim);
   const endsMs = timeOf(claims, "exp");
@@ -153,47 +141,4 @@ export function timeOf(claims: Claims, name: string): number {
     return Math.round(seconds * 1000);
   }
   throw new SaslError(`the token has no time ${name}`);
-}
-
-const crypto = () => process.getBuiltinModule("node:crypto");
-
-/** The curve of each elliptic-curve signature algorithm. */
-const CURVES: { readonly [algorithm: string]: string } = {
-  ES256: "P-256",
-  ES384: "P-384",
-  ES512: "P-521",
-};
-
-function isSignedBy(jwt: ParsedJwt, jwk: Jwk): boolean {
-  const { algorithm, signed, signature } = jwt;
-  if (jwk.alg !== undefined && jwk.alg !== algorithm) return false;
-  const [, family, bits] = /^(RS|PS|ES)(256|384|512)$/.exec(algorithm) ?? [];
-  try {
-    const { createPublicKey, verify, constants } = crypto();
-    const key: KeyObject = createPublicKey({ key: jwk, format: "jwk" });
-    if (jwk.kty === "OKP") {
-      return algorithm === "EdDSA" && verify(null, signed, key, signature);
-    }
-    if (jwk.kty === "EC") {
-      return family === "ES" && jwk.crv === CURVES[algorithm] && verify(
-        `sha${bits}`,
-        signed,
-        { key, dsaEncoding: "ieee-p1363" },
-        signature,
-      );
-    }
-    if (jwk.kty !== "RSA" || (family !== "RS" && family !== "PS")) return false;
-    return verify(
-      `sha${bits}`,
-      signed,
-      family === "RS" ? key : {
-        key,
-        padding: constants.RSA_PKCS1_PSS_PADDING,
-        saltLength: Number(bits) / 8,
-      },
-      signature,
-    );
-  } catch {
-    return false; // A malformed key or signature.
-  }
 }

@@ -20,6 +20,9 @@ const RULES: JwtRules = {
 
 const rsa = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const ec = generateKeyPairSync("ec", { namedCurve: "P-256" });
+const ec384 = generateKeyPairSync("ec", { namedCurve: "P-384" });
+const ec521 = generateKeyPairSync("ec", { namedCurve: "P-521" });
+const weak = generateKeyPairSync("rsa", { modulusLength: 1024 });
 const ed = generateKeyPairSync("ed25519");
 const other = generateKeyPairSync("ec", { namedCurve: "P-256" });
 
@@ -30,6 +33,10 @@ const jwkOf = (key: KeyObject, kid: string): Jwk => ({
 const KEYS = [
   jwkOf(rsa.publicKey, "rsa"),
   jwkOf(ec.publicKey, "ec"),
+  jwkOf(ec384.publicKey, "ec384"),
+  jwkOf(ec521.publicKey, "ec521"),
+  jwkOf(weak.publicKey, "weak"),
+  { ...jwkOf(rsa.publicKey, "only-ps"), alg: "PS256" },
   jwkOf(ed.publicKey, "ed"),
 ];
 
@@ -42,13 +49,14 @@ function tokenOf(
     encodeBase64Url(encodeUtf8(JSON.stringify(value)));
   const signed = `${encode(header)}.${encode(claims)}`;
   const bytes = encodeUtf8(signed);
+  const bits = Number(header.alg.slice(2));
   const signature = header.alg === "EdDSA"
     ? sign(null, bytes, key)
     : header.alg.startsWith("ES")
-    ? sign("sha256", bytes, { key, dsaEncoding: "ieee-p1363" })
+    ? sign(`sha${bits}`, bytes, { key, dsaEncoding: "ieee-p1363" })
     : header.alg.startsWith("PS")
-    ? sign("sha256", bytes, { key, padding: 6, saltLength: 32 })
-    : sign("sha256", bytes, key);
+    ? sign(`sha${bits}`, bytes, { key, padding: 6, saltLength: bits / 8 })
+    : sign(`sha${bits}`, bytes, key);
   return `${signed}.${encodeBase64Url(new Uint8Array(signature))}`;
 }
 
@@ -82,6 +90,10 @@ Deno.test("a token signed with each kind of key authenticates a client", async (
     ["RS256", "rsa", rsa.privateKey],
     ["PS256", "rsa", rsa.privateKey],
     ["ES256", "ec", ec.privateKey],
+    ["RS512", "rsa", rsa.privateKey],
+    ["PS384", "rsa", rsa.privateKey],
+    ["ES384", "ec384", ec384.privateKey],
+    ["ES512", "ec521", ec521.privateKey],
     ["EdDSA", "ed", ed.privateKey],
   ];
   for (const [alg, kid, key] of ways) {
@@ -108,6 +120,9 @@ Deno.test("a token that is not signed by the issuer's key is rejected", async ()
     tokenOf(es, CLAIMS, other.privateKey),
     tokenOf({ alg: "ES256", kid: "unknown" }, CLAIMS, ec.privateKey),
     tokenOf({ alg: "RS256", kid: "ec" }, CLAIMS, rsa.privateKey),
+    tokenOf({ alg: "RS256", kid: "weak" }, CLAIMS, weak.privateKey),
+    tokenOf({ alg: "RS256", kid: "only-ps" }, CLAIMS, rsa.privateKey),
+    tokenOf({ alg: "ES384", kid: "ec" }, CLAIMS, ec.privateKey),
     `${none}.${claims}.`,
     `${none}.${claims}.${signature}`,
     `${hs}.${claims}.${signature}`,

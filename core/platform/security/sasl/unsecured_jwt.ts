@@ -99,8 +99,8 @@ export function unsecuredValidator(
   const skewMs =
     countOption(options, `${VALIDATOR_PREFIX}AllowableClockSkewMs`, key) ?? 0;
   return (token, nowMs) => {
-    const { algorithm, signature, claims } = parseJwt(token);
-    if (algorithm !== "none" || signature.length > 0) {
+    const { algorithm, claims } = parseJwt(token);
+    if (algorithm !== "none" || !token.endsWith(".")) {
       throw new SaslError(
         "the token is signed, but the listener has no keys to verify it",
       );

@@ -34,7 +34,7 @@ Deno.test("an unsecured token has the claims of the login options", () => {
     name: "alice",
     endsMs: (NOW_S + 3600) * 1000,
   });
-  const { algorithm, claims, signature } = parseJwt(issue({
+  const { algorithm, claims, token } = parseJwt(issue({
     unsecuredLoginPrincipalClaimName: "user",
     unsecuredLoginStringClaim_user: 'b"ob',
     unsecuredLoginNumberClaim_level: "1.5",
@@ -42,7 +42,7 @@ Deno.test("an unsecured token has the claims of the login options", () => {
     unsecuredLoginListClaim_none: "|",
     unsecuredLoginLifetimeSeconds: "5",
   }));
-  deepEqual([algorithm, signature.length], ["none", 0]);
+  deepEqual([algorithm, token.split(".")[2]], ["none", ""]);
   deepEqual(claims, {
     user: 'b"ob',
     level: 1.5,
