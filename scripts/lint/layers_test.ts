@@ -66,7 +66,7 @@ Deno.test("whyNotImport() enforces the import order", () => {
 Deno.test("the map lists exactly the groups of core/", () => {
   const listed = [...formatMap().matchAll(/`core\/(\w+)\/`/g)];
   deepStrictEqual(
-    ["host", ...listed.map(([, name]) => name)].sort(),
+    listed.map(([, name]) => name).sort(),
     [...Deno.readDirSync(`${ROOT}core`)].map(({ name }) => name).sort(),
   );
 });
