@@ -29,6 +29,8 @@ export interface ControllerQuorum {
   readonly clusterId: string | null;
   /** Of this node's metadata directory; missing if the storage was not formatted. */
   readonly directoryId?: string;
+  /** If this node is the only voter, the metadata's last zxid from before this process; otherwise `null`. */
+  readonly soleVoterZxid: bigint | null;
   /** Of the controller that this node last connected to; empty if that is its own. */
   readonly controllerSettings: readonly ControllerSetting[];
   /**

@@ -97,6 +97,8 @@ export class KraftController implements ControllerState {
   access: Access | null = null;
   /** Whether it has completed its start. The quorum may have lost its leader since. */
   isReady = false;
+  /** If it started as the only voter, the last zxid that it found on its disk; otherwise `null`. */
+  soleVoterZxid: bigint | null = null;
   /** Whether the ensemble's directory was unused at the start. */
   readonly isNew: boolean;
   /** Ends the controller: `failed` resolves with the first error. */
@@ -209,6 +211,9 @@ export class KraftController implements ControllerState {
     const members = this.#initialVoters = await this.#findVoters();
     const isForced = host.disk.stat(`${this.#directory}/initialize`) !== null;
     await this.#member.start(this.fail);
+    if (this.voters!.every(({ id }) => id === nodeId)) {
+      this.soleVoterZxid = this.view!.store.tree.lastZxid;
+    }
     // The only voter needs no other controller, but may have been replaced by them.
     if (members.voterCount === 1 && !isSingleNode(config)) {
       learnFrom(this, await surveyControllers(this));

@@ -149,6 +149,40 @@ for (const quorum of ["voters", "bootstrap.servers"]) {
     }));
 }
 
+for (const roles of [{ 1: BOTH }, THREE] as const) {
+  const isSingle = roles !== THREE;
+  Deno.test(`after a power cut, ${isSingle ? "a single node does not wait" : "one of three nodes waits"} for its old session`, () =>
+    withKraftWorld(roles, async (world) => {
+      await world.start();
+      await createTopic(world, 1, "before");
+      world.nodes.delete(1);
+      world.machine(1).crash("power");
+      world.machine(1).restart();
+      const cutMs = world.host.clock.monotonicMs();
+      await world.start([1]);
+      await createTopic(world, 1, "after");
+      const tookMs = world.host.clock.monotonicMs() - cutMs;
+      equal(tookMs < 1000, isSingle, `${tookMs} ms`);
+      deepEqual(topicsOf(world, 1), ["after", "before"]);
+    }));
+}
+
+Deno.test("a single node does not take the registration of another broker with its id", () =>
+  withKraftWorld({ 1: BOTH, 2: "broker" }, async (world) => {
+    world.settingsOf = () => ({
+      "node.id": 1,
+      "controller.quorum.voters": "",
+      "controller.quorum.bootstrap.servers": "n1:9093",
+    });
+    await world.start([1]);
+    await world.nodes.get(1)!.running!.shutdown();
+    await world.start([2]);
+    world.kill(1);
+    await rejects(world.start([1]), {
+      errorName: "DUPLICATE_BROKER_REGISTRATION",
+    });
+  }));
+
 Deno.test("a node of another cluster is rejected", () =>
   withKraftWorld({ 1: BOTH, 2: "broker" }, async (world) => {
     world.settingsOf = (id) => ({ "cluster.id": `cluster-${id}` });

@@ -10,7 +10,11 @@ import {
 } from "../config/start_settings.ts";
 import { wantedReplicas } from "../common/internal_topic.ts";
 import type { BrokerInstance } from "./broker_instance.ts";
-import { endedRegistration, noteRegistration } from "./last_registration.ts";
+import {
+  endedRegistration,
+  noteRegistration,
+  soleVoterRegistration,
+} from "./last_registration.ts";
 import { KEEP_EVERYTHING } from "./metadata_publisher.ts";
 import { ReplicaVerdicts } from "./replica_verdicts.ts";
 import { saveLosses } from "../../replication/integrity/loss_znodes.ts";
@@ -153,6 +157,10 @@ export async function joinCluster(
         host.disk,
         dataDirectories(config)[0],
         member!.brokerId,
+      ) ?? soleVoterRegistration(
+        instance.options.quorum,
+        member!.image.brokers.get(member!.brokerId),
+        listeners,
       ),
     // The logs are recovered first, so that no client is sent here to wait for that.
     beforeJoining: async (cluster) => {

@@ -9,7 +9,8 @@
 // Why this is safe: the reader holds the directory lock, so the process that wrote the
 // file has ended. It is the same directory under the same running kernel, so it is not
 // a copy of a directory whose process still runs elsewhere. If any of this cannot be
-// verified, startup waits for the session to expire.
+// verified, as after a power cut, startup waits for the session to expire, unless the node
+// is the quorum's only voter.
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
@@ -17,6 +18,11 @@ import {
   readWhole,
   writeFileUnsynced,
 } from "../../platform/host/replace_file.ts";
+import type {
+  BrokerEndpoint,
+  BrokerImage,
+} from "../../replication/metadata/cluster_image.ts";
+import type { MetadataQuorum } from "../common/metadata_quorum.ts";
 
 const NAME = ".kq-registration";
 
@@ -68,5 +74,25 @@ export function endedRegistration(
   const match = /^(\d+) (\d+)$/.exec(registration ?? "");
   return match !== null && Number(match[1]) === brokerId
     ? Number(match[2])
+    : null;
+}
+
+/**
+ * The epoch of a registration that an earlier run of the quorum's only voter has left. That run
+ * has ended, because this process has locked the metadata. A copy of the directory has its own.
+ * The addresses tell it from a broker that was given this node's id by mistake.
+ */
+export function soleVoterRegistration(
+  quorum: MetadataQuorum | undefined,
+  registered: BrokerImage | undefined,
+  endpoints: readonly BrokerEndpoint[],
+): number | null {
+  const zxid = quorum?.kind === "controllers" ? quorum.soleVoterZxid : null;
+  if (zxid === null || registered === undefined) return null;
+  const addressesOf = (all: readonly BrokerEndpoint[]): string =>
+    all.map(({ host, port }) => `${host}:${port}`).sort().join();
+  return registered.epoch <= zxid &&
+      addressesOf(registered.endpoints) === addressesOf(endpoints)
+    ? registered.epoch
     : null;
 }
