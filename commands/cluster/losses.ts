@@ -16,7 +16,8 @@ export default command({
   details: `
     The cluster records each loss of acknowledged records. kq cluster health fails until you
     acknowledge the loss or delete its topic; a restart does not clear it. An acknowledgement
-    removes only the report, and cannot be undone. Requires kq brokers.`,
+    removes only the report, and cannot be undone. If a message says "at least", more records than
+    RECORDS may be lost. Requires kq brokers.`,
   args: [{
     name: "TOPIC",
     flag: "topic",

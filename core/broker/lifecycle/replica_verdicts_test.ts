@@ -1,6 +1,6 @@
 // What a broker reports at its start about records that its disk has lost.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import {
   batchOf,
   produceOne,
@@ -8,6 +8,7 @@ import {
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { sleep } from "../../platform/host/host.ts";
+import { writeFileUnsynced } from "../../platform/host/replace_file.ts";
 
 Deno.test("A missing folder of an only replica is reported, even if no checkpoint shows records", async () => {
   const sim = simHost(1);
@@ -25,6 +26,24 @@ Deno.test("A missing folder of an only replica is reported, even if no checkpoin
       "used-0",
       "empty-0",
     ]);
+  });
+});
+
+Deno.test("The loss of a log's end is reported as a lower bound", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const first = await TestBroker.start(sim.host);
+    await first.createTopic("t");
+    await produceOne(await first.connect(), "t", batchOf(["a", "b"]));
+    await first.stop();
+    const path = `/data/logs/t-0/${"0".repeat(20)}.log`;
+    writeFileUnsynced(sim.host.disk, path, new Uint8Array());
+    const second = await TestBroker.start(sim.host);
+    await second.stop();
+    match(
+      second.lines.join("\n"),
+      /t-0 lost at least the acknowledged offsets 0 to 1:/,
+    );
   });
 });
 

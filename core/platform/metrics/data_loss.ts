@@ -18,7 +18,7 @@ export interface DataLoss {
   readonly topic: string;
   readonly partition: number;
   readonly kind: DataLossKind;
-  /** The size of the affected offset range; 0 if it is unknown. */
+  /** The size of the affected offset range, as far as it is known; 0 if it is unknown. */
   readonly recordCount: number;
   /** Since 1970. */
   readonly timeMs: number;

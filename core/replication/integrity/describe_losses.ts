@@ -30,11 +30,12 @@ export function endLoss(replica: LastReplica): Loss | null {
   if (
     isOnlyReplica && log !== undefined && log.integrity.lostEndOffset !== -1
   ) {
+    // The high watermark is saved only every few seconds.
     const { logEndOffset, integrity: { lostEndOffset } } = log;
     return {
       recordCount: lostEndOffset - logEndOffset,
       message:
-        `${name} lost acknowledged offsets ${logEndOffset} to ${
+        `${name} lost at least the acknowledged offsets ${logEndOffset} to ${
           lostEndOffset - 1
         }: ` +
         "its log ends earlier than it did before the restart, and it has no other replica",

@@ -131,7 +131,7 @@ export function describeLoss(
       ? ["the records that its damaged log lacks are lost"]
       : [],
     ...lostCount === 0 ? [] : [
-      `acknowledged offsets ${logEndOffset} to ${
+      `at least the acknowledged offsets ${logEndOffset} to ${
         logEndOffset + lostCount - 1
       } are lost`,
     ],

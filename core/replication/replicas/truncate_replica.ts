@@ -150,12 +150,15 @@ export class ReplicaTruncator {
         { ...event(MAY_BE_ACKNOWLEDGED), ...WARN },
       );
     }
-    const acknowledged = `${offset} to ${acknowledgedEnd - 1} ${
+    // The high watermark that this replica knows may be behind the leader's.
+    const acknowledged = `${
+      acknowledgedEnd < logEndOffset ? "at least " : ""
+    }offsets ${offset} to ${acknowledgedEnd - 1} ${
       acknowledgedEnd > knownEnd ? "may have been" : "were"
     } acknowledged`;
-    const message = `${summary}. Offsets ${acknowledged}. ${kept}`;
+    const message = `${summary}; ${acknowledged}. ${kept}`;
     this.#logger(message, {
-      ...event(`offsets ${acknowledged}; ${COPY_IS_KEPT}`),
+      ...event(`${acknowledged}; ${COPY_IS_KEPT}`),
       ...ERROR,
     });
     this.#losses.add({
