@@ -89,7 +89,7 @@ export class BrokerMetrics {
   readonly session = new SessionMetrics();
   readonly tiered = new TieredMetrics();
   readonly share = new ShareMetrics();
-  /** The fsyncs of segment files. */
+  /** The fsyncs of segment files, and the synced writes of journals. */
   readonly fsyncs = new Histogram();
   /** Seconds that the event loop has worked. */
   readonly busy = new Meter();

@@ -24,6 +24,8 @@ export interface Finding {
 /** Information that is not a problem. */
 interface Note {
   readonly note: string;
+  /** A figure that a healthy system has too. A table shows it only if it is wide, or has one check. */
+  readonly isMeasurement?: true;
 }
 
 /** `NotChecked` and an error represent a part that could not be checked; only an error may fail the command. */
@@ -73,6 +75,8 @@ export type Outcome = {
   readonly mend: string | null;
   /** The request failed for lack of a permission. Is not printed. */
   readonly isDenied?: true;
+  /** As in a note. Is not printed. */
+  readonly isMeasurement?: true;
 };
 
 /** Runs checks concurrently; a check with nothing to examine produces no row. */
@@ -102,7 +106,10 @@ export function outcomesOf(check: string, findings: Findings): Outcome[] {
     mend: null,
   } as const;
   const rows = findings.map((each): Outcome => {
-    if ("note" in each) return { ...ok, what: each.note };
+    if ("note" in each) {
+      const { note: what, ...rest } = each;
+      return { ...ok, what, ...rest };
+    }
     if (!(each instanceof Error)) {
       return "mend" in each
         ? { check, status: "found", ...each }

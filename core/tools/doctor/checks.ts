@@ -8,6 +8,7 @@ import { cpuCheck } from "./cpu_check.ts";
 import { dataChecks } from "./data_checks.ts";
 import { diskCheck } from "./disk_checks.ts";
 import { faultCheck } from "./fault_check.ts";
+import { fsyncCheck } from "./fsync_check.ts";
 import { machineChecks } from "./machine_checks.ts";
 import { networkChecks } from "./network_checks.ts";
 import { readerChecks } from "./consumer_checks.ts";
@@ -44,6 +45,7 @@ export const CHECKS: readonly Check[] = [
   producerCheck,
   clientCheck,
   ...machineChecks,
+  fsyncCheck,
   cpuCheck,
   ...readerChecks,
   ...configChecks,

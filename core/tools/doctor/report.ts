@@ -27,7 +27,7 @@ export async function printReport(
       nameField: "check",
       rows: format === "name"
         ? [...unwell.values()].map(([first]) => first)
-        : outcomes.map(({ isDenied: _, ...row }) => row),
+        : outcomes.map(({ isDenied: _, isMeasurement: __, ...row }) => row),
     });
   }
   const having = (wanted: Outcome["status"]) =>
@@ -36,6 +36,8 @@ export async function printReport(
   // A script's output keeps its form; a person must not take a note for a finding.
   const mark = out.isTerminal ? " (note)" : "";
   const isWide = format === "wide";
+  const showsMeasurements = isWide ||
+    outcomes.every(({ check }) => check === outcomes[0].check);
   const lines = [
     ...linesByCheck(
       having("found"),
@@ -45,7 +47,9 @@ export async function printReport(
     ),
     ...reasonLines("could not check", having("failed")),
     ...linesByCheck(
-      having("ok").filter(({ what }) => what),
+      having("ok").filter(({ what, isMeasurement }) =>
+        what && (showsMeasurements || !isMeasurement)
+      ),
       isWide ? Infinity : UNCUT_NOTES_MAX,
       mark,
       ({ what }) => `${what}`,
