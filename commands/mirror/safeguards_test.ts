@@ -143,6 +143,23 @@ Deno.test("start, status and promote warn if the target's defaults delete record
     doesNotMatch((await world.mirror("status")).stderr, /retention/);
   }));
 
+Deno.test("write.caching=true is not mirrored, and the check says so", () =>
+  withSites({ ...QUIET, a: { "write.caching": "true" } }, async (world) => {
+    await world.a.write("inherited", ["v"]);
+    await world.a.write("own", ["v"]);
+    await world.a.kq("topic alter own -c write.caching=true");
+    world.start();
+    await world.caughtUp();
+    for (const topic of ["inherited", "own"]) {
+      const stdout = (await world.b.kq(`config get topic ${topic} --all`))
+        .join();
+      match(stdout, /retention\.ms/);
+      doesNotMatch(stdout, /write\.caching/);
+    }
+    const { stdout } = await world.mirror("check --items");
+    match(stdout, /own.*excluded.*write\.caching=true is not mirrored/s);
+  }));
+
 testBothWays(
   "failback reports a group that it does not rewind",
   {},

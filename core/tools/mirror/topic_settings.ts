@@ -145,6 +145,7 @@ export type SkipReason =
   | "excluded"
   | "unknown"
   | "tiered"
+  | "caching"
   | "longer"
   | "existing"
   | "inherited"
@@ -158,6 +159,8 @@ export function skipReasonOf(
   { settings: copy, replicationFactor, stage, isNew, isEmpty }: TargetTopic,
 ): SkipReason | null {
   const value = original.all.get(key)!;
+  // A mirror topic must survive the power cut that its source's owner has accepted.
+  if (key === "write.caching" && value === "true") return "caching";
   const isKnown = copy.all.size === 0
     ? key === "cleanup.policy" || key.startsWith("retention.")
     : copy.all.has(key);

@@ -245,6 +245,13 @@ function settingFindings(
             "tiered storage settings are not mirrored; set it with kq config set, if those brokers have tiered storage",
           )
           : [];
+      case "caching":
+        return original.own.has(key)
+          ? finding(
+            "excluded",
+            `${key}=${value} is not mirrored, because it lets a power cut lose records; set it with kq config set`,
+          )
+          : [];
       case "excluded":
         return excludedBy("config.properties.exclude");
       case "inherited":
