@@ -4,8 +4,9 @@
 // warmed up until their rate stops rising, and then take turns. Figures are medians. The needs and the variables
 // KQ_BENCH_KAFKA, KQ_BENCH_ROUNDS, KQ_BENCH_SECONDS and KQ_BENCH_WARM_SECONDS are those of keyed.
 //
-// Each load also runs with flush.messages=1. Set KQ_BENCH_FOLDER to a file system with a journal, such as XFS,
-// because one without a journal hides most of the cost of an fsync.
+// kq waits for the disk by default, and Kafka does not. So kq also runs each load with write.caching=true, and both run it
+// with flush.messages=1. Set KQ_BENCH_FOLDER to a file system with a journal, such as XFS, because one without a journal
+// hides most of the cost of an fsync.
 //
 // usage: scripts/bench secured [KQ…]
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_SECONDS=0.5 KQ_BENCH_WARM_SECONDS=6 scripts/bench secured

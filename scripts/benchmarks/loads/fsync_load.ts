@@ -1,6 +1,4 @@
-// Producers that each wait for one record's response before sending the next, to
-// measure a broker that must fsync before it responds. Requests are encoded once, so that
-// the load generator leaves the CPU to the broker.
+// Produce requests that are encoded once, so that a load generator leaves the CPU to the broker.
 
 import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
 import { codecFor } from "../../../core/platform/wire/kafka/codec.ts";
@@ -20,21 +18,6 @@ const PREFIX_BYTES = 4;
 /** The last version without tagged fields. */
 const PRODUCE_VERSION = 8;
 const ACKS_ALL = -1;
-
-interface ProduceLoad {
-  readonly port: number;
-  readonly topic: string;
-  /** Producers are assigned to the partitions round-robin, one partition per producer. */
-  readonly partitionCount: number;
-  readonly producerCount: number;
-  readonly recordBytes: number;
-  readonly seconds: number;
-}
-
-export interface ProduceFigures {
-  readonly recordsPerSecond: number;
-  readonly p99Ms: number;
-}
 
 /** A Produce request of one record with acks=all, in wire format. */
 export function encodeProduce(
@@ -105,46 +88,4 @@ export async function ask(
     }
   }
   return buffer.subarray(PREFIX_BYTES, filled);
-}
-
-/** Runs the producers for the time given. */
-export async function produceOneByOne(
-  load: ProduceLoad,
-): Promise<ProduceFigures> {
-  const startMs = performance.now();
-  const endMs = startMs + load.seconds * 1000;
-  const latenciesMs: number[] = [];
-  const run = async (number: number) => {
-    const frame = encodeProduce(
-      load.topic,
-      number % load.partitionCount,
-      load.recordBytes,
-    );
-    const connection = await Deno.connect({
-      hostname: "127.0.0.1",
-      port: load.port,
-    });
-    connection.setNoDelay(true);
-    const buffer = new Uint8Array(1024);
-    try {
-      let nowMs = performance.now();
-      while (nowMs < endMs) {
-        checkResponse(await ask(connection, frame, buffer));
-        const thenMs = nowMs;
-        nowMs = performance.now();
-        latenciesMs.push(nowMs - thenMs);
-      }
-    } finally {
-      connection.close();
-    }
-  };
-  await Promise.all(
-    Array.from({ length: load.producerCount }, (_, number) => run(number)),
-  );
-  const seconds = (performance.now() - startMs) / 1000;
-  latenciesMs.sort((a, b) => a - b);
-  return {
-    recordsPerSecond: latenciesMs.length / seconds,
-    p99Ms: latenciesMs[Math.floor(latenciesMs.length * 0.99)],
-  };
 }

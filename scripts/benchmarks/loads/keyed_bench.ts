@@ -1,4 +1,4 @@
-// Warms up clusters of three nodes, and lets them take turns under the loads of programs/keyed.
+// Warms up clusters, and lets them take turns under the loads of programs/keyed.
 
 import { KeyedDriver, type KeyedLoad, SATURATED } from "./keyed_loads.ts";
 import {
@@ -13,8 +13,8 @@ import { warmUp } from "./warm_up.ts";
 import { type Contender, KeyedTable } from "../report/keyed_table.ts";
 import { ROUNDS } from "../report/table.ts";
 
-export const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
-export const HAS_KAFKA = Deno.env.get("KQ_BENCH_KAFKA") !== "off";
+const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
+const HAS_KAFKA = Deno.env.get("KQ_BENCH_KAFKA") !== "off";
 const EXTRA_ROUNDS = Number(Deno.env.get("KQ_BENCH_EXTRA_ROUNDS") ?? 1);
 const HAS_VARIANTS = Deno.env.get("KQ_BENCH_VARIANTS") !== "off";
 /** A low rate takes other code paths than saturation. */
@@ -29,7 +29,7 @@ export function isSelected({ title }: { readonly title: string }): boolean {
 }
 
 /** Creates a temporary folder in `KQ_BENCH_FOLDER`, and prints its file system. */
-export async function createLogFolder(
+async function createLogFolder(
   stack: AsyncDisposableStack,
 ): Promise<string> {
   const dir = Deno.env.get("KQ_BENCH_FOLDER");
@@ -96,7 +96,7 @@ export class KeyedBench {
   /** Prints the selected loads' rows, and sets the exit code. */
   async run(loads: readonly KeyedLoad[]): Promise<void> {
     for (const load of loads.filter(isSelected)) await this.#runLoad(load);
-    Deno.exitCode = this.#table.failureCount > 0 ? 1 : 0;
+    if (this.#table.failureCount > 0) Deno.exitCode = 1;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -130,7 +130,7 @@ export class KeyedBench {
     await using stack = new AsyncDisposableStack();
     let contenders = this.#clusters.flatMap((target): Contender[] => {
       const base: Contender = { target, rates: options.rates, turns: [] };
-      return comparedConfig === undefined
+      return comparedConfig === undefined || target.name !== "kq"
         ? [base]
         : [base, { ...base, turns: [], config: comparedConfig, base }];
     });
@@ -157,6 +157,8 @@ export class KeyedBench {
             config,
           }, TURN_SECONDS);
           if (round >= 0) turns.push(turn);
+          // The next turn's syncs must not pay for what this turn has left in the page cache.
+          await timed("sync", ["-f", this.#directory]);
           await untilQuiet(target);
         } catch (error) {
           this.#table.printFailure(title, target.label, error);

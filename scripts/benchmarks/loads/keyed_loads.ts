@@ -18,7 +18,7 @@ interface DriverOptions {
   readonly config?: string;
   readonly backlog?: number;
   readonly syscalls?: boolean;
-  readonly syncs?: boolean;
+  readonly waits?: boolean;
 }
 
 export interface KeyedLoad {
@@ -26,7 +26,7 @@ export interface KeyedLoad {
   readonly options: DriverOptions;
   /** Has a single turn unless `KQ_BENCH_EXTRA_ROUNDS` is set. */
   readonly isExtra?: boolean;
-  /** Each cluster also takes turns with this topic config, and is compared with itself. */
+  /** Each of kq's clusters also takes turns with this topic config, and is compared with itself. */
   readonly comparedConfig?: string;
   /** Clusters that take turns with the ordinary ones, and run only for this load. */
   readonly variants?: readonly Variant[];
@@ -51,20 +51,15 @@ const NO_RESULT = {
   /** Of all brokers, per record. */
   syscalls: NaN,
   backlogRate: NaN,
-  /** Of all brokers, per produce request: fsync, fdatasync, msync and io_submit. */
-  syncCalls: NaN,
-  /** Of the brokers' threads, per produce request. */
-  wakeUps: NaN,
-  /** Of the whole machine, with the kernel's workers and the clients, per produce request. */
-  switches: NaN,
-  recordsPerRequest: NaN,
 };
 export type KeyedResult = typeof NO_RESULT;
 
 const RATES = [200, 2000, 10_000, SATURATED];
 const TWO_RATES = [2000, SATURATED];
-/** An fsync before every acknowledgement. */
+/** Makes Apache Kafka wait for the disk too. */
 const FLUSHED = "flush.messages=1";
+/** Makes kq acknowledge before the disk has the records, as Apache Kafka does. */
+const CACHED = "write.caching=true";
 
 export const keyedLoads: readonly KeyedLoad[] = [
   {
@@ -122,30 +117,34 @@ const NO_KEYS: DriverOptions = {
 };
 
 export const securedLoads: readonly KeyedLoad[] = [
-  { title: "keys, 100 partitions", options: { rates: [200, ...TWO_RATES] } },
+  {
+    title: "keys, 100 partitions",
+    options: { rates: [200, ...TWO_RATES] },
+    comparedConfig: CACHED,
+  },
   {
     title: `keys, 100 partitions, ${FLUSHED}`,
     options: { rates: TWO_RATES, config: FLUSHED },
   },
-  { title: "no keys, 12 partitions", options: NO_KEYS },
+  { title: "no keys, 12 partitions", options: NO_KEYS, comparedConfig: CACHED },
   {
     title: `no keys, 12 partitions, ${FLUSHED}`,
     options: { ...NO_KEYS, config: FLUSHED },
   },
 ];
 
-export const fsyncLoads: readonly KeyedLoad[] = [
-  {
-    title: "three nodes",
-    options: { rates: TWO_RATES },
-    comparedConfig: FLUSHED,
-  },
-  {
-    title: "sync calls",
-    isExtra: true,
-    options: { rates: TWO_RATES, config: FLUSHED, syncs: true },
-  },
-];
+export function fsyncLoads(nodeCount: number): KeyedLoad[] {
+  const saturated = { ...NO_KEYS, rates: [SATURATED] };
+  return Object.entries({
+    "keyed": { rates: TWO_RATES },
+    "no keys": saturated,
+    "a client waits for each record": { ...saturated, waits: true },
+  }).map(([name, options]) => ({
+    title: `${nodeCount === 1 ? "one node" : "three nodes"}, ${name}`,
+    options,
+    comparedConfig: CACHED,
+  }));
+}
 
 export class KeyedDriver {
   readonly #program: string;
@@ -173,7 +172,15 @@ export class KeyedDriver {
     options: DriverOptions,
     seconds: number,
   ): Promise<KeyedResult[]> {
-    const flags = Object.entries({ ...options, seconds, bootstrap, pids, ca })
+    const replicas = bootstrap.split(",").length;
+    const flags = Object.entries({
+      ...options,
+      seconds,
+      bootstrap,
+      replicas,
+      pids,
+      ca,
+    })
       .map(([name, value]) => `-${name}=${value}`);
     const { stdout } = await timed(this.#program, flags);
     return stdout.trim().split("\n")

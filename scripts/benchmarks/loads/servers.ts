@@ -62,6 +62,8 @@ export interface NodeSetup {
   /** With TLS, SCRAM and ACLs. */
   readonly isSecured?: boolean;
   readonly env?: Record<string, string>;
+  /** Default: 3. */
+  readonly nodeCount?: number;
   /** Log directories of each broker. */
   readonly directoryCount?: number;
   /** `brokers.per.machine`. */
@@ -229,12 +231,13 @@ export async function startKafkaNodes(
   };
 }
 
-/** Three combined nodes of kq. */
+/** Combined nodes of kq. */
 export async function startKqNodes(
   { build, directory, stack }:
     & Pick<ServerOptions, "directory" | "stack">
     & { readonly build: string },
-  { env, directoryCount = 1, brokerCount, isSecured }: NodeSetup = {},
+  { env, nodeCount = 3, directoryCount = 1, brokerCount, isSecured }:
+    NodeSetup = {},
 ): Promise<NodesTarget> {
   const own = await Deno.makeTempDir({ dir: directory });
   const security = isSecured ? createSecurity(own) : null;
@@ -243,13 +246,14 @@ export async function startKqNodes(
       directory: own,
       formatArgs: security?.formatArgs,
       isFormattedByKq: true,
-      nodes: 3,
+      nodes: nodeCount,
       kq: build,
       kqEnv: env,
       brokersPerMachine: brokerCount,
       settings: (node) => ({
         ...KQ_SETTINGS,
         ...nodeSettings(node, directoryCount),
+        ...nodeCount === 1 && { "min.insync.replicas": "1" },
         ...security?.settings(node),
       }),
     }),

@@ -23,10 +23,6 @@ const COLUMNS: Record<keyof KeyedResult, string> = {
   threadUs: "busiest thread, µs per batch",
   syscalls: "system calls per record",
   backlogRate: "backlog records/s",
-  syncCalls: "sync calls per request",
-  wakeUps: "wake-ups per request",
-  switches: "machine's context switches per request",
-  recordsPerRequest: "records per request",
 };
 
 export class KeyedTable {
@@ -63,10 +59,10 @@ export class KeyedTable {
         printRow(`${title}, ${offered}`, label, ...cells, memory);
         if (base === undefined) continue;
         const without = resultOf(base);
-        const costs = keys.map((key) => ratio(result[key], without[key]));
+        const costs = keys.map((key) => ratio(without[key], result[key]));
         printRow(
           `${title}, ${offered}`,
-          `${target.label}, **with / without**`,
+          `${target.label}, **default / ${config}**`,
           ...costs,
           "",
         );

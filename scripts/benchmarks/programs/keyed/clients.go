@@ -39,7 +39,7 @@ func newAdmin() *kgo.Client {
 
 func createTopic(admin *kgo.Client) {
 	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: int32(*partitionCount), ReplicationFactor: 3}}
+	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: int32(*partitionCount), ReplicationFactor: int16(*replicaCount)}}
 	if name, value, isSet := strings.Cut(*topicConfig, "="); isSet {
 		request.Topics[0].Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: name, Value: &value}}
 	}
@@ -61,8 +61,8 @@ func deleteTopic(admin *kgo.Client) {
 type load struct {
 	producers, consumers []*kgo.Client
 	isClosed             atomic.Bool
-	// Records, batches and acknowledged produce requests so far.
-	sent, received, batches, requests, backlogRead atomic.Int64
+	// Records and batches so far.
+	sent, received, batches, backlogRead atomic.Int64
 
 	mutex sync.Mutex
 	// From when a record was due until a consumer had it.
@@ -71,12 +71,6 @@ type load struct {
 
 func (l *load) OnProduceBatchWritten(kgo.BrokerMetadata, string, int32, kgo.ProduceBatchMetrics) {
 	l.batches.Add(1)
-}
-
-func (l *load) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, e2e kgo.BrokerE2E) {
-	if key == kmsg.Produce.Int16() && e2e.Err() == nil {
-		l.requests.Add(1)
-	}
 }
 
 // Returns when the group is stable.
@@ -160,7 +154,11 @@ func (l *load) prime(admin *kgo.Client) {
 func (l *load) produce(rate int, goesOn func(count int) bool) {
 	var producing sync.WaitGroup
 	start := time.Now()
-	for _, producer := range l.producers {
+	producers := l.producers
+	if *waits {
+		producers = producers[:1]
+	}
+	for _, producer := range producers {
 		producing.Go(func() {
 			for count := 0; goesOn(count); count++ {
 				due := time.Now()
@@ -169,6 +167,10 @@ func (l *load) produce(rate int, goesOn func(count int) bool) {
 					time.Sleep(time.Until(due))
 				}
 				l.send(producer, due, 0)
+				if *waits {
+					// A flush also ends the linger.
+					check(producer.Flush(ctx))
+				}
 			}
 			check(producer.Flush(ctx))
 		})

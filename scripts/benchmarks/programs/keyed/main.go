@@ -1,4 +1,4 @@
-// One turn of the keyed benchmark, with franz-go: creates a topic with three replicas, runs four idempotent
+// One turn of the keyed benchmark, with franz-go: creates a topic, runs four idempotent
 // producers (acks=all, linger 1 ms, values of 1 kB) and a group of four consumers at each rate, and deletes the topic.
 // Prints one line of JSON per rate. Linux only.
 package main
@@ -33,7 +33,8 @@ var (
 	topicConfig    = flag.String("config", "", "a topic config, as NAME=VALUE")
 	backlogCount   = flag.Int("backlog", 0, "records written first, which another consumer then reads again and again")
 	countsSyscalls = flag.Bool("syscalls", false, "counts the brokers' system calls with perf, which costs CPU time")
-	countsSyncs    = flag.Bool("syncs", false, "counts the brokers' sync calls with perf, and their wake-ups")
+	replicaCount   = flag.Int("replicas", 3, "the topic's replication factor")
+	waits          = flag.Bool("waits", false, "runs one producer, which waits for the acknowledgement of each record")
 
 	ctx   = context.Background()
 	topic = fmt.Sprint("keyed-", time.Now().UnixNano())

@@ -67,44 +67,6 @@ func eventRate(duration time.Duration, events ...string) (rate float64) {
 	return rate
 }
 
-// The number after a name at the start of a line, in a file of /proc. It is 0 if the thread has exited.
-func counter(path, name string) (count int64) {
-	text, _ := os.ReadFile(path)
-	_, rest, _ := strings.Cut(string(text), "\n"+name)
-	fmt.Sscan(rest, &count)
-	return count
-}
-
-// How often each of the brokers' threads has slept.
-func threadWakeUps() map[string]int64 {
-	counts := map[string]int64{}
-	for _, pid := range numbers(*pids) {
-		paths, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid))
-		for _, path := range paths {
-			counts[path] = counter(path, "voluntary_ctxt_switches:")
-		}
-	}
-	return counts
-}
-
-// Waits for the duration, and adds the figures per produce request.
-func countSyncs(l *load, duration time.Duration, result map[string]float64) {
-	wakeUps := threadWakeUps()
-	start, requests, records, switches := time.Now(), l.requests.Load(), l.received.Load(), counter("/proc/stat", "ctxt")
-	const call = "syscalls:sys_enter_"
-	callRate := eventRate(duration, call+"fsync", call+"fdatasync", call+"msync", call+"io_submit")
-	requestCount := float64(l.requests.Load() - requests)
-	if requestCount == 0 {
-		return
-	}
-	result["syncCalls"] = callRate * time.Since(start).Seconds() / requestCount
-	result["switches"] = float64(counter("/proc/stat", "ctxt")-switches) / requestCount
-	result["recordsPerRequest"] = float64(l.received.Load()-records) / requestCount
-	for path, count := range threadWakeUps() {
-		result["wakeUps"] += float64(max(0, count-wakeUps[path])) / requestCount
-	}
-}
-
 // The fields of `KeyedResult`. A record counts when a consumer of the group has it.
 func measure(l *load, rate int, duration time.Duration) map[string]float64 {
 	result := map[string]float64{}
@@ -116,8 +78,6 @@ func measure(l *load, rate int, duration time.Duration) map[string]float64 {
 		before := takeSample(l)
 		if *countsSyscalls {
 			result["syscalls"] = eventRate(duration, "raw_syscalls:sys_enter") / float64(rate)
-		} else if *countsSyncs {
-			countSyncs(l, duration, result)
 		} else {
 			time.Sleep(duration)
 		}
