@@ -12,6 +12,9 @@ import {
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type Disk, HostError } from "../../core/platform/host/host.ts";
 import { CorruptFileError } from "../../core/log/corrupt_file_error.ts";
+import { fileNameOf, folderOf } from "../../core/platform/host/paths.ts";
+import { pendingReplay } from "../../core/log/journal/replay_journal.ts";
+import { LOG_SUFFIX } from "../../core/log/segment/segment_names.ts";
 import { dumpableFiles, dumpFile } from "../../core/log/verify/dump.ts";
 import type { DumpRow } from "../../core/log/verify/dump_rows.ts";
 import { timeOf } from "../../core/platform/record/record.ts";
@@ -19,7 +22,8 @@ import { timeOf } from "../../core/platform/record/record.ts";
 export default command({
   details: `
     Reads .log, .index, .timeindex, .txnindex, .snapshot and checkpoint files written by kq or
-    Apache Kafka. The file name decides the format. Changes nothing.`,
+    Apache Kafka. The file name decides the format. Changes nothing. After a power cut, it exits
+    with 1 if a partition's newest records are only in the journal.`,
   args: [{
     name: "PATH",
     doc: "A file, or a partition directory",
@@ -66,7 +70,8 @@ export default command({
     let faultCount = 0;
     let isFirst = true;
     if (flags.output === "json") await out.text("[");
-    for (const path of paths.flatMap((path) => filesOf(host.disk, path))) {
+    const files = paths.flatMap((path) => filesOf(host.disk, path));
+    for (const path of files) {
       if (flags.output === "text") await out.line(`Dumping ${path}`);
       for (const row of rowsOf(host.disk, path, options)) {
         if (row.kind === "fault") faultCount++;
@@ -81,11 +86,27 @@ export default command({
       }
     }
     if (flags.output === "json") await out.line(isFirst ? "]" : "\n]");
+    checkNothingToReplay(host.disk, files);
     if (faultCount > 0) {
       throw new ExitError(ExitCode.FAILED, `${faultCount} faults found`);
     }
   },
 });
+
+/** After a power cut, the newest records may be only in the journal. */
+function checkNothingToReplay(disk: Disk, files: readonly string[]): void {
+  const folders = files.filter((path) => path.endsWith(LOG_SUFFIX))
+    .map((path) => folderOf(disk.absolutePath?.(path) ?? path));
+  for (const [directory, within] of Map.groupBy(folders, folderOf)) {
+    const { names } = pendingReplay(disk, directory);
+    const folder = within.find((path) => names.has(fileNameOf(path)));
+    if (folder === undefined) continue;
+    throw new ExitError(
+      ExitCode.FAILED,
+      `${folder} lacks records that the journal of its log directory has; start the broker, or run kq log verify --repair on the log directory`,
+    );
+  }
+}
 
 function filesOf(disk: Disk, path: string): string[] {
   const info = disk.stat(path);

@@ -39,8 +39,8 @@ export default command({
     first, or the newest files may look torn. A gap between segments is only a warning, because
     compaction leaves gaps too.
 
-    --repair rebuilds what can be derived from the log, completes or removes the files of
-    interrupted operations, and marks the directory as cleanly shut down if no faults remain. It
+    --repair replays the journal, rebuilds what can be derived from the log, completes or removes
+    the files of interrupted operations, and marks the directory as cleanly shut down if no faults remain. It
     truncates a .log only with --truncate-tail, and only where crash recovery would: at offsets that
     were never flushed.
 

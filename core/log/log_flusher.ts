@@ -8,13 +8,18 @@
 // One flush runs at a time; callers that arrive meanwhile share the next one, so many
 // appends wait for one fsync. A failed fsync is final: the directory goes offline.
 
-import { assert } from "../platform/base/assert.ts";
-import type { Clock, Disk } from "../platform/host/host.ts";
+import { RETRY_BACKOFF_MS } from "../platform/base/backoff.ts";
+import { type Clock, type Disk, sleep } from "../platform/host/host.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { finalSync } from "../platform/host/final_sync.ts";
-import type { LogDirectoryState } from "./directories/log_directory_state.ts";
+import {
+  isTransient,
+  type LogDirectoryState,
+} from "./directories/log_directory_state.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
+import { SharedSync } from "./shared_sync.ts";
 
 /** The parts of a log that the flusher needs. */
 interface Flushable {
@@ -24,13 +29,16 @@ interface Flushable {
   logEndOffset(): number;
   /** Once deleted, its files may be gone at any time. */
   isDeleted(): boolean;
+  isClosed(): boolean;
   /**
-   * Syncs what must be durable before the recovery point may pass: the leader
-   * epochs, the topic's id, the producers.
+   * Syncs what must be durable before the recovery point may pass: the truncations in the
+   * journal, the leader epochs, the topic's id, the producers.
    *
    * @returns Whether names in the folder need a sync of it.
    */
   syncMetadata(): Promise<boolean>;
+  /** The part of that which recovery cannot rebuild from the records. */
+  syncIdentity(): Promise<unknown>;
 }
 
 interface FlusherOptions {
@@ -46,8 +54,8 @@ export class LogFlusher {
   readonly #log: Flushable;
   readonly #options: FlusherOptions;
   #recoveryPoint: number;
-  #running: Promise<void> | null = null;
-  #next: Promise<void> | null = null;
+  #syncedEndOffset: number;
+  readonly #flushes = new SharedSync(() => this.#run());
   #cancelTimer: (() => void) | null = null;
   /** When the timer runs, in monotonic time. */
   #timerDueMs = Infinity;
@@ -56,14 +64,11 @@ export class LogFlusher {
   /** Whether files were removed that a crash may bring back. */
   #hasRemovedNames = false;
   #isFlushRequired = false;
-  /** Monotonic time of the last flush's end. */
-  #lastFlushMs: number;
 
   constructor(log: Flushable, options: FlusherOptions) {
     this.#log = log;
     this.#options = options;
-    this.#recoveryPoint = options.recoveryPoint;
-    this.#lastFlushMs = options.clock.monotonicMs();
+    this.#recoveryPoint = this.#syncedEndOffset = options.recoveryPoint;
   }
 
   /** All offsets below survive a crash. */
@@ -71,12 +76,13 @@ export class LogFlusher {
     return this.#recoveryPoint;
   }
 
-  get isFlushRequired(): boolean {
-    return this.#isFlushRequired && !this.#log.isDeleted();
+  /** As `recoveryPoint`, but it also advances while a full disk has no space for the leader epochs. */
+  get syncedEndOffset(): number {
+    return this.#syncedEndOffset;
   }
 
-  get lastFlushMs(): number {
-    return this.#lastFlushMs;
+  get isFlushRequired(): boolean {
+    return this.#isFlushRequired && !this.#log.isDeleted();
   }
 
   /**
@@ -85,17 +91,28 @@ export class LogFlusher {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if an fsync failed.
    */
   flush(): Promise<void> {
-    // This comes first: the next flush starts a moment after the last one has ended.
-    if (this.#next !== null) return this.#next;
-    if (this.#running === null) return this.#start();
-    // The one in progress may have begun before the last append.
-    this.#next = this.#running.catch(() => {}).then(() => {
-      this.#next = null;
-      return this.#start();
-    });
-    // Not every caller waits for it.
-    this.#next.catch(() => {});
-    return this.#next;
+    return this.#flushes.run();
+  }
+
+  /**
+   * As `flush`, for `syncedEndOffset`. It retries after a transient failure, such as a lack of descriptors.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the directory is offline, or the log is closed meanwhile.
+   */
+  async syncRecords(): Promise<void> {
+    const { clock, directory } = this.#options;
+    const endOffset = this.#log.logEndOffset();
+    for (;;) {
+      try {
+        return await this.flush();
+      } catch (error) {
+        if (!(error instanceof KafkaError) || !directory.isOnline) throw error;
+        const wantedOffset = Math.min(endOffset, this.#log.logEndOffset());
+        if (this.#syncedEndOffset >= wantedOffset) return;
+        await sleep(clock, RETRY_BACKOFF_MS);
+        if (this.#log.isClosed()) throw error;
+      }
+    }
   }
 
   /** Flushes within a delay, unless another flush happens first. */
@@ -110,7 +127,7 @@ export class LogFlusher {
     this.#cancelTimer = clock.after(delayMs, () => {
       this.#cancelTimer = null;
       if (this.#log.logEndOffset() > this.#recoveryPoint) {
-        this.flush().catch(() => {});
+        this.syncRecords().catch(() => {});
       }
     });
   }
@@ -121,6 +138,7 @@ export class LogFlusher {
    */
   truncated(endOffset: number): void {
     this.#recoveryPoint = Math.min(this.#recoveryPoint, endOffset);
+    this.#syncedEndOffset = Math.min(this.#syncedEndOffset, endOffset);
     this.#cutDuringFlush = Math.min(this.#cutDuringFlush, endOffset);
     this.#hasRemovedNames = true;
   }
@@ -138,25 +156,24 @@ export class LogFlusher {
     this.#cancelTimer = null;
   }
 
-  #start(): Promise<void> {
-    // A second flush would skip the segments that the first is still syncing.
-    assert(this.#running === null, "One flush of a log runs at a time");
-    const running = this.#run().finally(() => this.#running = null);
-    // Waiting callers see the failure; unless it is transient, the directory is offline.
-    running.catch(() => {});
-    return this.#running = running;
-  }
-
   async #run(): Promise<void> {
-    const { directory, disk, place, clock } = this.#options;
+    const { directory, disk, place } = this.#options;
     directory.assertOnline();
     const end = this.#log.logEndOffset();
     this.#cutDuringFlush = Infinity;
     this.stopTimer();
     const hasRemovedNames = this.#hasRemovedNames;
     this.#hasRemovedNames = false;
+    let postponed: unknown = null;
     try {
-      const hasNewFiles = await this.#log.syncMetadata();
+      const hasNewFiles = await this.#log.syncMetadata().catch(
+        async (error) => {
+          if (!isTransient(error)) throw error;
+          postponed = error;
+          await this.#log.syncIdentity();
+          return true;
+        },
+      );
       const dirty = [...this.#log.leaving(), ...this.#log.segments.unsynced()]
         .filter((segment) => segment.isUnsynced || segment.hasNewNames);
       for (const segment of dirty) await syncUnlessDeleted(segment);
@@ -175,8 +192,9 @@ export class LogFlusher {
     directory.assertOnline();
     if (this.#cutDuringFlush === Infinity) this.#isFlushRequired = false;
     const flushed = Math.min(end, this.#cutDuringFlush);
+    this.#syncedEndOffset = Math.max(this.#syncedEndOffset, flushed);
+    if (postponed !== null) throw directory.toStorageError(postponed);
     this.#recoveryPoint = Math.max(this.#recoveryPoint, flushed);
-    this.#lastFlushMs = clock.monotonicMs();
   }
 }
 

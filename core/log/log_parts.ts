@@ -4,6 +4,7 @@ import type { LogFindings } from "./manifest/log_integrity.ts";
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
 import type { Host } from "../platform/host/host.ts";
 import type { FreeSpace } from "./directories/free_space.ts";
+import type { Journal } from "./journal/journal.ts";
 import type { FilePool, Place } from "./segment/file_pool.ts";
 import type { LeaderEpoch, LeaderEpochs } from "./leader_epochs.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";
@@ -24,6 +25,8 @@ export interface LogEnvironment {
   readonly freeSpace?: FreeSpace;
   /** `null` or omitted if the disk has no writer threads. */
   readonly writer?: DirectoryWriter | null;
+  /** Without it, each log syncs its own segments. */
+  readonly journal?: Journal;
   /** Makes the names of the logs' folders survive a crash. */
   readonly syncNames: () => Promise<void>;
   /** Called when the log start offset advances, before files are unlinked. */
@@ -91,7 +94,7 @@ export interface AppendResult {
   readonly sizeBytes: number;
   /** How many records have no key; -1 if they were not counted. */
   readonly keylessCount: number;
-  /** To wait for before the append is acknowledged: its write, and the fsync that `flush.messages` requires. */
+  /** To wait for before the append is acknowledged: its write, and its sync unless it skips that. */
   readonly durable: Promise<void> | null;
 }
 

@@ -78,8 +78,6 @@ export class PartitionLog {
   leaderClock: (() => number | null) | null = null;
   /** On the leader of a mirror topic: the source's log start offset, as last reported. */
   sourceStartOffset = 0;
-  /** Selects appends that count only once they are flushed, whatever `flush.messages` is. */
-  needsFlush: ((batches: Uint8Array) => boolean) | null = null;
   /** What is only in the object store. */
   readonly remote: RemotePart;
   readonly lookups: LogLookups;
@@ -318,6 +316,7 @@ export class PartitionLog {
     }
     this.copyHighWatermark(other);
     this.#moveStart(Math.min(other.earliestOffset, this.#highWatermark));
+    this.settle();
   }
 
   /** Continues at an offset beyond the log end offset: the records in between no longer exist. */
@@ -364,11 +363,14 @@ export class PartitionLog {
     if (options.mayDefer) writer?.start();
     const isDeferred = options.mayDefer === true &&
       freeSpace?.mayFillUp !== true;
-    const needsFlush = this.needsFlush?.(prepared.bytes);
-    this.#storage.write(prepared.bytes, batches, options.nowMs, isDeferred);
-    if (needsFlush) this.#storage.requestFlush();
+    const durable = this.#storage.write(
+      prepared.bytes,
+      batches,
+      { nowMs: options.nowMs, isDeferred },
+      options.skipsSync === true,
+    );
     this.integrity.appended();
-    // The append does not wait for this flush. After a transient error, the next one retries it.
+    // With `acks=1`, the append does not wait for this flush. After a transient error, the next one retries it.
     if (this.hasUnflushedTruncation) void this.flush();
     freeSpace?.appended(prepared.bytes.length);
     const isStamped = origin !== "replica" &&
@@ -381,7 +383,7 @@ export class PartitionLog {
       isDuplicate: false,
       sizeBytes: prepared.bytes.length,
       keylessCount: prepared.keylessCount,
-      durable: this.#storage.flushAsConfigured(),
+      durable,
     };
   }
 
@@ -393,7 +395,10 @@ export class PartitionLog {
    */
   appendFollowing(
     bytes: Uint8Array,
-    options: Pick<AppendOptions, "leaderEpoch" | "nowMs" | "mayDefer">,
+    options: Pick<
+      AppendOptions,
+      "leaderEpoch" | "nowMs" | "mayDefer" | "skipsSync"
+    >,
   ): AppendResult {
     const isEmpty = this.earliestOffset === this.logEndOffset;
     if (isEmpty && bytes.length >= BATCH_PREFIX_BYTES) {
@@ -406,6 +411,7 @@ export class PartitionLog {
       nowMs: options.nowMs,
       origin: "replica",
       mayDefer: options.mayDefer,
+      skipsSync: options.skipsSync,
       leaderEpochMax: options.leaderEpoch,
     });
   }
@@ -436,7 +442,7 @@ export class PartitionLog {
       return {
         ...nothingAppended(this.logEndOffset, this.earliestOffset),
         isDuplicate: true,
-        durable: this.#storage.flushAsConfigured(),
+        durable: this.settle(),
       };
     }
     return this.append(markerBatch(end, options.nowMs, this.config), {
@@ -534,15 +540,43 @@ export class PartitionLog {
   }
 
   /**
-   * Makes the log's content as durable as each append is: a killed process, or time as a
-   * follower, may have left records that were never synced.
+   * Makes the log's content as durable as a write with `acks=all`: a killed process, or writes
+   * with `acks=1`, may have left records that are not synced.
    *
    * @returns What to wait for before they count; `null` if they may at once.
    */
   settle(): Promise<void> | null {
-    return this.logEndOffset > this.recoveryPoint
-      ? this.#storage.flushAsConfigured()
-      : null;
+    return this.#storage.settle();
+  }
+
+  /**
+   * Resolves when all appends are written, and those that wait for the disk are durable.
+   *
+   * @returns `null` if they are.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
+   */
+  whenDurable(): Promise<void> | null {
+    return this.#storage.whenDurable();
+  }
+
+  /** As `whenDurable`, without the writes of the other appends. */
+  whenSynced(): Promise<void> | null {
+    return this.#storage.durability.pending();
+  }
+
+  /** No append from this offset on waits for the disk. */
+  get awaitedEndOffset(): number {
+    return this.#storage.durability.awaitedEndOffset;
+  }
+
+  /** Called once the folder of a moved log durably has its final name. */
+  useJournal(): void {
+    this.#storage.useJournal();
+  }
+
+  /** Starts to sync what only the journal keeps durably, because the log is about to be set aside. */
+  syncJournaled(): void {
+    this.#storage.syncJournaled();
   }
 
   /** Whether the log was truncated to a lower offset since its last flush. */
@@ -693,7 +727,7 @@ export class PartitionLog {
     const isDurable = repeated.lastOffset < this.recoveryPoint;
     return alreadyAppended(repeated, {
       logStartOffset: this.earliestOffset,
-      durable: isDurable ? null : this.#storage.flushAsConfigured(),
+      durable: isDurable ? null : this.settle(),
     });
   }
 }

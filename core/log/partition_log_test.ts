@@ -296,6 +296,7 @@ onLog("truncateFullyTo() empties the log, to go on elsewhere", {}, (log) => {
 
 onLog("flush.messages makes an append wait for its fsync", {
   "flush.messages": 2,
+  "write.caching": "true",
 }, async (log) => {
   strictEqual(appendTest(log, ["a"]).durable, null);
   strictEqual(log.recoveryPoint, 0);
@@ -328,7 +329,10 @@ onLog(
   { "flush.messages": 1 },
   async (log) => {
     const waits: (Promise<void> | null)[] = [];
-    for (let i = 0; i < 10; i++) waits.push(appendTest(log, ["x"]).durable);
+    for (let i = 0; i < 10; i++) {
+      appendTest(log, ["x"]);
+      waits.push(log.flush());
+    }
     strictEqual(new Set(waits).size <= 2, true);
     await Promise.all(waits);
     strictEqual(log.recoveryPoint, 10);
@@ -337,7 +341,7 @@ onLog(
 
 Deno.test("flush.ms flushes after its time", async () => {
   const sim = simHost(2);
-  const config = testTopicConfig({ "flush.ms": 500 });
+  const config = testTopicConfig({ "flush.ms": 500, "write.caching": "true" });
   await sim.run(async () => {
     const { dirs, log } = await createTestLog(sim.host, config);
     appendTest(log, ["a"]);
@@ -351,8 +355,9 @@ Deno.test("flush.ms flushes after its time", async () => {
 
 Deno.test("a flush.ms that is set or lowered later applies to earlier appends", async () => {
   const sim = simHost(3);
-  const plain = testTopicConfig();
-  const within = (ms: number) => testTopicConfig({ "flush.ms": ms });
+  const plain = testTopicConfig({ "write.caching": "true" });
+  const within = (ms: number) =>
+    testTopicConfig({ "flush.ms": ms, "write.caching": "true" });
   await sim.run(async () => {
     const { dirs, log } = await createTestLog(sim.host, plain);
     const wait = (ms: number) =>

@@ -33,6 +33,8 @@ import type { VerificationGuard } from "./producers/verifications.ts";
 export interface AppendOptions {
   /** The write may be left to the writer thread, and may be rolled back: `durable` reports the outcome. */
   readonly mayDefer?: boolean;
+  /** `durable` does not wait for the disk, as with `acks=1`. The records become durable within a second. */
+  readonly skipsSync?: boolean;
   /** Epoch of the leader: stamped into what clients and coordinators append. */
   readonly leaderEpoch: number;
   readonly nowMs: number;

@@ -134,7 +134,7 @@ Deno.test("a cancelled truncation changes nothing", () =>
     deepStrictEqual([log.logEndOffset, log.recoveryPoint], [2, 2]);
   }));
 
-Deno.test("settle() waits for unsynced records if every append is synced", async () => {
+Deno.test("settle() waits for unsynced records, unless writes are cached", async () => {
   await withLog(async (log) => {
     strictEqual(log.settle(), null);
     log.append(testBatch(["a"]), {
@@ -147,9 +147,9 @@ Deno.test("settle() waits for unsynced records if every append is synced", async
     await settled;
     strictEqual(log.recoveryPoint, 1);
     strictEqual(log.settle(), null);
-  }, { "flush.messages": 1 });
+  });
   await withLog((log) => {
     appendTest(log, ["a"]);
     strictEqual(log.settle(), null);
-  });
+  }, { "write.caching": "true" });
 });

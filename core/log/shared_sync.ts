@@ -1,6 +1,7 @@
-// Shares one fsync of a folder among the many partitions that created entries in it and
-// each need theirs to be durable.
+// Shares one sync among its callers: of a log, of a folder, or of a checkpoint. One runs at a time.
 
+import { assert } from "../platform/base/assert.ts";
+import { ignore } from "../platform/base/ignore.ts";
 import { finalSync } from "../platform/host/final_sync.ts";
 
 /** Lets callers that arrive during a sync share the next one. */
@@ -18,7 +19,7 @@ export class SharedSync {
   }
 
   /**
-   * Resolves when a sync that began after this call has ended.
+   * Resolves when a sync that began after this call has ended. Only callers that wait see a failure.
    *
    * @throws {HostError} Never of a transient kind.
    */
@@ -26,17 +27,20 @@ export class SharedSync {
     // This comes first: the next sync starts a moment after the last one has ended.
     if (this.#next !== null) return this.#next;
     if (this.#running === null) return this.#start();
-    // The sync in progress may have begun before the caller's entries were created.
-    return this.#next = this.#running.catch(() => {}).then(() => {
+    // The sync in progress may have begun before the caller's change.
+    this.#next = this.#running.catch(ignore).then(() => {
       this.#next = null;
       return this.#start();
     });
+    this.#next.catch(ignore);
+    return this.#next;
   }
 
   #start(): Promise<void> {
+    // A second sync would skip what the first is still syncing.
+    assert(this.#running === null, "One sync runs at a time");
     const running = finalSync(this.#sync).finally(() => this.#running = null);
-    // Waiting callers see the failure.
-    running.catch(() => {});
+    running.catch(ignore);
     return this.#running = running;
   }
 }

@@ -49,6 +49,20 @@ export function diskSuite(test: RegisterCase): void {
   fileCases(test);
   nameCases(test);
 
+  test(
+    "a direct write reaches the file, where there is direct I/O",
+    async ({ disk }, root) => {
+      const path = `${root}/direct`;
+      write(disk, path, "a".repeat(8192));
+      const direct = disk.openDirect?.(path);
+      if (!direct) return;
+      await direct.write(disk.allocateAligned!(4096).fill(0x62), 4096);
+      direct.close();
+      strictEqual(readAll(disk, path), "a".repeat(4096) + "b".repeat(4096));
+      await rejects(direct.write(disk.allocateAligned!(4096), 0), HostError);
+    },
+  );
+
   test("lock() has one holder at a time, who is named", ({ disk }, root) => {
     const path = `${root}/.lock`;
     const lock = disk.lock(path);

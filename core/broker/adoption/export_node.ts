@@ -1,5 +1,6 @@
 // Prepares a stopped kq node so that Apache Kafka starts on its directories.
 //
+//   replay    the journal of a crash, which Kafka would ignore
 //   save      `meta.properties` gets KRaft's format, and a voter writes
 //             the snapshot; the marker then names it ("exporting")
 //   convert   remove kq's files and Kafka's old metadata log
@@ -17,6 +18,10 @@ import {
   isWrittenByKq,
   metadataFolder,
 } from "../../log/directories/kraft_directory.ts";
+import {
+  pendingReplay,
+  replayJournal,
+} from "../../log/journal/replay_journal.ts";
 import { readMetaProperties } from "../../log/directories/meta_properties.ts";
 import { readRetired } from "../../log/directories/retired_logs.ts";
 import { DELETE_SUFFIX } from "../../log/partition_files.ts";
@@ -82,6 +87,15 @@ export async function exportNode(
       await removeKqFiles(disk, node.directories);
       await removeMarker(disk, directory);
       return { kind: "cancelled" };
+    }
+    // Apache Kafka knows no journal.
+    for (const each of node.directories) {
+      if (pendingReplay(disk, each).mayLackRecords) {
+        throw new ExportError(
+          `the journal of "${each}" is corrupt, so acknowledged records may be missing; start kq, which reports or repairs that, and stop it again`,
+        );
+      }
+      await replayJournal(disk, each, options.logger);
     }
     const snapshot = marker?.state === "exporting"
       ? marker.snapshot

@@ -271,9 +271,10 @@ test("min.cleanable.dirty.ratio wakes the cleaner", async (world) => {
 
 test("flush.messages and flush.ms", async (world) => {
   const unflushed = () => world.log.logEndOffset - world.log.recoveryPoint;
+  await world.brokers({ "write.caching": "true" });
   await sleep(world.sim.host.clock, 500);
   ok(unflushed() > 5);
-  await world.topic({ "flush.messages": "1" });
+  await world.topic({ "flush.messages": "2" });
   await world.soon("all is flushed", () => unflushed() <= 1);
   await world.topic({ "flush.messages": null });
   await sleep(world.sim.host.clock, 500);

@@ -128,6 +128,8 @@ export function readPartition(
       lastStableOffset,
       logStartOffset,
       divergingEpoch: diverging ?? undefined,
+      skipsSync: options.isFollower === true && recordSize(records) > 0 &&
+        wanted.fetchOffset >= log.awaitedEndOffset,
       abortedTransactions: read?.abortedTransactions?.map((
         { producerId, firstOffset },
       ) => ({ producerId, firstOffset })) ?? null,

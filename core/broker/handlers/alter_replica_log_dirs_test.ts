@@ -128,7 +128,6 @@ Deno.test("AlterReplicaLogDirs remembers the directories of new partitions, and 
     );
     sim.disk.failNthCall(1, "io", ({ action }) => action === "sync");
     await produceOne(client, "later", batchOf(["a"]));
-    await logDirs.log("later", 0)!.flush().catch(() => {});
     strictEqual(logDirs.log("later", 0), undefined);
     for (const path of ["/data/one", "/data/two"]) {
       strictEqual(

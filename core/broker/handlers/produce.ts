@@ -3,9 +3,9 @@
 //   acks    the response is sent
 //   0       never; an error closes the connection, the only way to report it
 //   1       when the leader has written it
-//   -1      when every in-sync replica has it
+//   -1      when every in-sync replica has it on its disk
 //
-// With `flush.messages=1` "written" and "has" mean on disk. While a disk has a backlog, a
+// `durabilityOf` in `core/log/journal/` has the settings that change this. While a disk has a backlog, a
 // connection that writes to it is not read until its records are written. While its queue is
 // full, appends wait.
 //

@@ -7,6 +7,7 @@ import {
   ok,
   strictEqual,
 } from "node:assert/strict";
+import { sleep } from "../../platform/host/host.ts";
 import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import {
   batchOf,
@@ -582,13 +583,14 @@ Deno.test("an open transaction survives a kill, and is aborted when it times out
 });
 
 Deno.test("a write that meets a busy transaction coordinator is retried, and is no event", async () => {
-  await withTransactions(async ({ client, broker }) => {
+  await withTransactions(async ({ sim, client, broker }) => {
     const identity = await init(client);
     await add(client, identity, [0]);
     const other = await broker.connect();
+    sim.disk.syncDelayMs = 10;
     const [, errorCode] = await Promise.all([
       add(other, identity, [1]),
-      produce(client, identity, 0),
+      sleep(sim.host.clock, 5).then(() => produce(client, identity, 0)),
     ]);
     strictEqual(errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
     strictEqual(await produce(client, identity, 0), 0);

@@ -50,7 +50,6 @@ import { BrokerProducer } from "../append/broker_producer.ts";
 import type { RemoteLogs } from "../common/remote_logs.ts";
 import { countAppended } from "../monitor/traffic.ts";
 import type { ClusterClock } from "../../replication/replicas/cluster_clock.ts";
-import { transactionFlushRule } from "../transactions/flushed_transactions.ts";
 import { loadTails } from "../../replication/replicas/uncommitted_tails.ts";
 import { readStop } from "../../replication/metadata/broker_stop.ts";
 import type { BrokerImage } from "../../replication/metadata/cluster_image.ts";
@@ -229,7 +228,6 @@ export class BrokerServices {
       losses: metrics.replication.losses,
       logger: loggerOf("transactions"),
     });
-    const needsFlush = transactionFlushRule(() => cluster.image);
     const follower = this.#follower = new MetadataPublisher({
       clock: host.clock,
       cluster,
@@ -238,12 +236,11 @@ export class BrokerServices {
       configuration,
       context: replication.context,
       onUpdated: (partition) => {
-        const { topic, log } = partition;
+        const { log } = partition;
         if (log !== null) {
           log.compaction.isBeingCopied = () =>
             partition.hasLaggingReplica ||
             [...logDirs.moves.inFlight()].some(({ source }) => source === log);
-          if (topic === TRANSACTIONS_TOPIC) log.needsFlush = needsFlush;
         }
         reconciler.updated(partition);
         replication.updated(partition);

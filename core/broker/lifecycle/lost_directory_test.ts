@@ -141,7 +141,7 @@ Deno.test("The partitions of a failed directory return KAFKA_STORAGE_ERROR and h
       partition: 0,
     });
     strictEqual(rejected.errorCode, KAFKA_STORAGE_ERROR);
-    match(rejected.errorMessage!, /\/data\/one\/t-0\/0+\.log/);
+    match(rejected.errorMessage!, /Cannot sync "\/data\/one\//);
     await leadersAre(sim.host, broker, (index) => isLost(index) ? -1 : 1);
     for (const index of PARTITIONS) {
       const wanted = isLost(index) ? KAFKA_STORAGE_ERROR : NONE;

@@ -206,6 +206,9 @@ export class ReplicaVerdicts {
       log,
       whyAbsent: () => this.#whyAbsent(topic, index),
       isOldSnapshot: this.#isOldSnapshot,
+      hadCorruptJournal: this.#options.logDirs.directories.some((directory) =>
+        directory.hadCorruptJournal && directory.path === log?.directoryPath
+      ),
     });
     if (loss === null) return;
     void this.#report({ topic: topic.name, partition: index }, loss);

@@ -292,28 +292,34 @@ Deno.test("A frame of many megabytes is accepted, and its memory is released", a
   });
 });
 
-Deno.test("A failed fsync is never acknowledged, and ends a broker with one directory", async () => {
-  const sim = simHost(77);
-  await sim.run(async () => {
-    const broker = await TestBroker.start(sim.host, {
-      "log.flush.interval.messages": 1,
+for (
+  const [file, sizeBytes] of [[".kq-journal-0", 1], ["0.log", 100_000]] as const
+) {
+  Deno.test(`A failed fsync is never acknowledged, and ends a broker with one directory (${file})`, async () => {
+    const sim = simHost(77);
+    await sim.run(async () => {
+      const broker = await TestBroker.start(sim.host);
+      await broker.createTopic("t");
+      const client = await broker.connect();
+      strictEqual((await produceOne(client, "t", batchOf(["a"]))).errorCode, 0);
+      sim.disk.failNthCall(
+        1,
+        "io",
+        ({ action, path }) => action === "sync" && path.endsWith(file),
+      );
+      const rejected = await produceOne(
+        client,
+        "t",
+        batchOf(["b".repeat(sizeBytes)]),
+      );
+      strictEqual(rejected.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+      ok((await broker.running.failed).message.includes(file));
+      const after = await produceOne(client, "t", batchOf(["c"]));
+      strictEqual(after.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+      strictEqual(await broker.stop(), false, "no clean marker");
     });
-    await broker.createTopic("t");
-    const client = await broker.connect();
-    strictEqual((await produceOne(client, "t", batchOf(["a"]))).errorCode, 0);
-    sim.disk.failNthCall(
-      1,
-      "io",
-      ({ action, path }) => action === "sync" && path.endsWith(".log"),
-    );
-    const rejected = await produceOne(client, "t", batchOf(["b"]));
-    strictEqual(rejected.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
-    match((await broker.running.failed).message, /t-0/);
-    const after = await produceOne(client, "t", batchOf(["c"]));
-    strictEqual(after.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
-    strictEqual(await broker.stop(), false, "no clean marker");
   });
-});
+}
 
 Deno.test("A failed directory takes only its own partitions offline", async () => {
   const sim = simHost(78);

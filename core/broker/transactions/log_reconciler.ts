@@ -16,6 +16,7 @@ import {
 import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import { sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
+import { durabilityOf } from "../../log/journal/journal_rules.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { ActiveProducer } from "../../log/producers/producer_state.ts";
 import type {
@@ -125,17 +126,20 @@ export class LogReconciler {
       partition.leadership;
     const isFresh = recoveryEpoch === leaderEpoch ||
       (this.#recovered.delete(log) && replicas.length === 1);
-    const isSynced = log.config["flush.messages"] === 1 && !isRecovering &&
-      assessReplica(log.integrity) === "complete";
-    if (isSynced) return;
     if (isFresh) {
-      const sinceMs = this.#options.host.clock.monotonicMs();
+      // Records with acks=1 may be lost although a group has committed them.
       this.#logEnds.add({
         log,
         endOffset: log.logEndOffset,
-        sinceMs,
+        sinceMs: this.#options.host.clock.monotonicMs(),
         reportedGroups: new Set(),
       });
+    }
+    const hasAllMarkers = !isRecovering &&
+      durabilityOf(log.topic, log.config, false) === "awaited" &&
+      assessReplica(log.integrity) === "complete";
+    if (hasAllMarkers) return;
+    if (isFresh) {
       this.#hold(partition, log, log.logEndOffset);
     } else if (recoveryEpoch !== undefined) {
       // The leader of that epoch may have handed over before it was done.

@@ -1,9 +1,10 @@
-// A power failure loses the tail of a partition, the tail of `__transaction_state`, or
-// both.
+// With `write.caching`, a power failure loses the tail of a partition. A disk that breaks its
+// promises also loses the tail of `__transaction_state`.
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
 import { sleep } from "../../platform/host/host.ts";
+import { replayJournal } from "../../log/journal/replay_journal.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import {
   batchOf,
@@ -19,6 +20,7 @@ import {
 import { TrashAdmin } from "../features/trash/trash_admin.ts";
 
 const CONFIG = {
+  "write.caching": "true",
   "transaction.state.log.num.partitions": 1,
   "offsets.topic.num.partitions": 1,
 };
@@ -27,9 +29,13 @@ const logOf = ({ broker }: TestBroker, topic: string): PartitionLog =>
   broker.logDirs.log(topic, 0)!;
 
 /** Keeps what was flushed, starts the broker again, and lets it reconcile. */
-async function cutPower(sim: SimHost): Promise<TestBroker> {
+async function cutPower(
+  sim: SimHost,
+  damage?: () => Promise<void>,
+): Promise<TestBroker> {
   sim.crash("power", "lost");
   sim.restart();
+  await damage?.();
   const broker = await TestBroker.start(sim.host, CONFIG);
   await sleep(sim.host.clock, 1000);
   return broker;
@@ -64,16 +70,25 @@ for (const version of [OLDER_PRODUCE, NEWER_PRODUCE]) {
       Deno.test(`a lost marker (Produce v${version}, commits ${commits}, state ${isStateKept ? "kept" : "lost"})`, () =>
         withMachine(async (sim, before) => {
           const producer = await TestProducer.begin(before, "x", version);
+          const state = logOf(before, "__transaction_state");
+          let stateBytes = 0;
           for (const [i, isCommit] of commits.entries()) {
             await sleep(sim.host.clock, 10);
             equal(await producer.write(["a"]), 0);
             if (i === 1) await logOf(before, "t").flush();
             equal(await producer.end(isCommit), 0);
             if (i === 0 || isStateKept) {
-              await logOf(before, "__transaction_state").flush();
+              await state.flush();
+              stateBytes = state.sizeBytes;
             }
           }
-          const after = await cutPower(sim);
+          const after = await cutPower(sim, async () => {
+            const { disk } = sim.host;
+            await replayJournal(disk, state.directoryPath, () => {});
+            const file = disk.open(state.segments.active.log.path, "write");
+            file.truncate(stateBytes);
+            file.close();
+          });
           const log = logOf(after, "t");
           equal(log.lastStableOffset, 4);
           const isAborted = log.segments.active.transactions.entries.some((

@@ -145,7 +145,7 @@ function cleanableLog(
     discard: (cleaned) => storage.swap.discard(cleaned),
     settle: async () => {
       log.integrity.compactionStarted();
-      await storage.flush();
+      await storage.flushForRewrite();
       await checkpoint?.("recoveryPoint");
     },
     noteCleaned: async (endOffset) => {

@@ -172,6 +172,7 @@ async function withLargeSegment(
       testTopicConfig({
         "cleanup.policy": "compact",
         "delete.retention.ms": 0,
+        "write.caching": "true",
       }),
     );
     const model = new CompactionModel(sim.host);

@@ -1,6 +1,7 @@
 // One directory of `log.dirs`: its lock, its checkpoints, its partitions.
 //
 //   .lock  meta.properties  .kafka_cleanshutdown  .kq-boot  .kq-manifest
+//   .kq-journal-0  .kq-journal-1
 //   recovery-point-offset-checkpoint   log-start-offset-checkpoint
 //   replication-offset-checkpoint      cleaner-offset-checkpoint
 //   <topic>-<partition>/ …
@@ -61,7 +62,12 @@ import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { DirectoryCheckpoints } from "./directory_checkpoints.ts";
 import { LogRemovals, removeIfThere } from "./log_removals.ts";
 import { DirectoryManifest } from "../manifest/directory_manifest.ts";
-import { unmarkedCheckpoints } from "../manifest/manifest_file.ts";
+import {
+  isManifestWithoutJournal,
+  unmarkedCheckpoints,
+} from "../manifest/manifest_file.ts";
+import { Journal } from "../journal/journal.ts";
+import { replayJournal } from "../journal/replay_journal.ts";
 import { checkFileOperations, folderNameProblem } from "./disk_probes.ts";
 
 export type { CheckpointKind };
@@ -114,6 +120,7 @@ export class LogDirectory {
   readonly #environment: LogEnvironment;
   readonly #writes = new Serial();
   readonly #names: SharedSync;
+  readonly #journal: Journal;
   #lock: { release(): void } | null = null;
   /** Whether the names of folders are about to be synced. */
   #isSyncQueued = false;
@@ -121,6 +128,7 @@ export class LogDirectory {
   #wasClean = false;
   #wasKilled = false;
   #wasUnused = false;
+  #hadCorruptJournal = false;
   #previousBrokerEpoch: number | null = null;
   #ignoresCase = false;
 
@@ -154,6 +162,15 @@ export class LogDirectory {
       syncNamesSoon: () => this.#syncNamesSoon(),
     });
     this.writer = writerOf(options.host.disk, options.path);
+    this.#journal = new Journal({
+      ...shared,
+      prepare: () => this.#markAsCurrent(),
+      onWrite: (written) => {
+        const ended = options.pool.onSync?.();
+        if (ended !== undefined) written.then(ended, ended);
+        this.writer?.watchSync(written);
+      },
+    });
     this.#environment = this.#createEnvironment();
     this.futures = new FutureLogs({
       ...options,
@@ -173,6 +190,11 @@ export class LogDirectory {
   /** Whether the directory had no `meta.properties` before this start: it is new or wiped. */
   get wasUnused(): boolean {
     return this.#wasUnused;
+  }
+
+  /** Whether this start could not replay all of the journal, so that any log may lack acknowledged records. */
+  get hadCorruptJournal(): boolean {
+    return this.#hadCorruptJournal;
   }
 
   /** Whether names that differ only in case are the same file here. */
@@ -207,6 +229,8 @@ export class LogDirectory {
       const marker = readCleanShutdown(disk, this.path);
       this.#wasClean = marker !== null;
       this.#previousBrokerEpoch = marker?.brokerEpoch ?? null;
+      const replayed = await replayJournal(disk, this.path, report);
+      this.#hadCorruptJournal = replayed.mayLackRecords;
       await removeCleanShutdown(disk, this.path);
       if (found === null || found.clusterId === null) {
         await replaceFile(
@@ -316,6 +340,7 @@ export class LogDirectory {
     log.place.path = path;
     noteFileChange();
     await this.syncNames();
+    log.useJournal();
   }
 
   /** Makes the folder names durable. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
@@ -393,13 +418,15 @@ export class LogDirectory {
     const { disk } = this.#options.host;
     await mapConcurrently(
       [...this.logs.values()],
-      CLOSES_AT_ONCE,
+      SYNCS_AT_ONCE,
       (log) => log.close(),
     );
+    // It was abandoned while its disk was stalled.
+    if (this.#lock === null) return false;
+    await this.#journal.close();
     await this.#writes.idle();
     await this.checkpoints.writeAll();
     this.state.assertOnline();
-    // It was abandoned while its disk was stalled.
     if (this.#lock === null) return false;
     forgetKernelLife(disk, this.path);
     // Corruption has to be found again at the next start.
@@ -415,6 +442,7 @@ export class LogDirectory {
 
   /** Releases everything and writes nothing, as after a failure. */
   abandon(): void {
+    void this.#journal.abandon();
     this.removals.abandon();
     for (const log of this.logs.values()) log.abandon();
     this.futures.abandon();
@@ -490,6 +518,12 @@ export class LogDirectory {
         report,
       });
       this.logs.set(name, log);
+      if (this.#hadCorruptJournal) {
+        log.integrity.contradicted({
+          offset: log.logEndOffset,
+          reason: "the journal of its log directory was corrupt",
+        });
+      }
       // A killed compaction may have left renames that the manifest is about to rely on.
       const mayHaveRenames = !this.#wasClean && log.segments.count > 1 &&
         expected.get(name)?.segments === undefined;
@@ -518,6 +552,26 @@ export class LogDirectory {
     if (this.checkpoints.recreated.isAny) {
       await this.checkpoints.staleEntries.run();
     }
+    // Until a recovered log is flushed, its leader could only offer the checkpoint's high watermark.
+    await mapConcurrently(
+      [...this.logs.values()].filter((log) =>
+        log.recoveryPoint < log.awaitedEndOffset
+      ),
+      SYNCS_AT_ONCE,
+      (log) => log.flush().catch(() => {}),
+    );
+    if (this.state.failure !== null) throw this.state.failure;
+  }
+
+  /** A start discards the journal beside files that another broker has written last. */
+  async #markAsCurrent(): Promise<void> {
+    const { disk } = this.#options.host;
+    for (const kind of unmarkedCheckpoints(disk, this.path)) {
+      await this.checkpoints.write(kind);
+    }
+    if (isManifestWithoutJournal(disk, this.path)) {
+      await this.manifest.rewrite();
+    }
   }
 
   #createEnvironment(): LogEnvironment {
@@ -527,6 +581,7 @@ export class LogDirectory {
       directory: this.state,
       freeSpace: this.freeSpace,
       writer: this.writer,
+      journal: this.#journal,
       syncNames: async () => {
         if (this.checkpoints.recreated.isAny) {
           await this.checkpoints.staleEntries.run();
@@ -567,5 +622,5 @@ export class LogDirectory {
 
 /** How long startup may block the event loop at a time. */
 const TURN_MS = 50;
-/** Concurrent fsyncs at shutdown. */
-const CLOSES_AT_ONCE = 32;
+/** Concurrent fsyncs at a start and a shutdown. */
+const SYNCS_AT_ONCE = 32;

@@ -210,6 +210,7 @@ export class LogMove {
       origin: "replica",
       leaderEpoch: source.leaderEpochs.latestEpoch,
       nowMs: host.clock.wallMs(),
+      skipsSync: true,
     });
     assert(sizeBytes > 0, "A copy must get on");
     return sizeBytes;

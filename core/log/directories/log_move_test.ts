@@ -202,7 +202,7 @@ Deno.test("a power failure during a move does not bring back truncated records",
   sim.restart();
   await sim.run(async () => {
     const dirs = await open(sim.host);
-    strictEqual(dirs.log("t", 0)!.logEndOffset, 25);
+    deepEqual(valuesOf(readAll(dirs.log("t", 0)!, 25)), ["new"]);
     dirs.abandon();
   });
 });

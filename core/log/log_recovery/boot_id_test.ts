@@ -17,6 +17,7 @@ const NOTE = `${DIRECTORY}/${KERNEL_LIFE}`;
 const FIRST_LOG = `${DIRECTORY}/t-0/00000000000000000000.log`;
 const COUNT = 12;
 const config = testTopicConfig({
+  "write.caching": "true",
   "segment.bytes": 600,
   "index.interval.bytes": 80,
 });

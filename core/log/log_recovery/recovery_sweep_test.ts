@@ -27,7 +27,9 @@ for (const workload of DISK_WORKLOADS) {
   for (const way of WAYS) {
     const name = Object.values(way).join(", then ");
     Deno.test(`logs (${workload.name}) survive a start that crashes at any disk call (${name})`, async () => {
-      for (const end of ENDS) {
+      for (
+        const end of workload.firstCrashCalls?.slice(0, ENDS.length) ?? ENDS
+      ) {
         const count = await sweepStarts(workload, { end, ...way }, counts);
         ok(
           count > caseCount(0, 5),

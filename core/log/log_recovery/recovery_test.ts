@@ -23,6 +23,7 @@ const FIRST_LOG = `${FOLDER}/00000000000000000000.log`;
 const UNLIMITED = { maxBytes: 1 << 20, minOneBatch: true, upToOffset: 1e9 };
 
 const config = testTopicConfig({
+  "write.caching": "true",
   "segment.bytes": 400,
   "index.interval.bytes": 0,
 });

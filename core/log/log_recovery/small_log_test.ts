@@ -15,7 +15,10 @@ import { SharedSync } from "../shared_sync.ts";
 import { SMALL_LOG_BYTES } from "./small_log.ts";
 
 const FOLDER = "/data/logs/t-0";
-const config = testTopicConfig({ "index.interval.bytes": 100 });
+const config = testTopicConfig({
+  "index.interval.bytes": 100,
+  "write.caching": "true",
+});
 
 function createLogs(dirs: LogDirs, count: number) {
   return Array.from(

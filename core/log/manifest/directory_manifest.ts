@@ -66,6 +66,11 @@ export class DirectoryManifest {
     return this.#saves.run();
   }
 
+  /** As `save`, even if no entry has changed. */
+  rewrite(): Promise<void> {
+    return this.#inOrder(() => this.#write({ isForced: true }));
+  }
+
   /** Saves additions. A full disk keeps the previous manifest, and a failed disk goes offline. */
   trySave(): Promise<void> {
     return this.save().catch(() => {});
@@ -94,12 +99,12 @@ export class DirectoryManifest {
     });
   }
 
-  async #write(): Promise<void> {
+  async #write({ isForced = false } = {}): Promise<void> {
     const { host, logs } = this.#options;
     const manifest = new Map<string, ManifestEntry>();
     for (const [name, topicId] of this.absent) manifest.set(name, { topicId });
     for (const [name, log] of logs) manifest.set(name, log.integrity.entry());
-    if (this.#saved === null || !isSame(this.#saved, manifest)) {
+    if (isForced || this.#saved === null || !isSame(this.#saved, manifest)) {
       await replaceFile(host.disk, this.#path, encodeManifest(manifest));
     }
     this.#saved = manifest;

@@ -96,16 +96,11 @@ export class LogInspection {
 
   /** The checkpoint's high watermark, as far as it proves that records were acknowledged. */
   #acknowledgedOffset(logEndOffset: number): number {
-    const { highWatermark, recoveryPoint, isClean, wasKilled, topic } =
-      this.#expectation;
+    const { highWatermark, recoveryPoint } = this.#expectation;
     const isEndConfirmed = closedEndOffset(this.#expectation) === logEndOffset;
-    // No client waits for the record that completes a transaction, so it is never flushed. If
-    // an earlier record is lost, the broker reports that transaction.
-    const mayLackCompletion = !isClean && !wasKilled &&
-      topic === "__transaction_state";
     return Math.min(
       highWatermark ?? 0,
-      isEndConfirmed || mayLackCompletion ? recoveryPoint : Infinity,
+      isEndConfirmed ? recoveryPoint : Infinity,
     );
   }
 

@@ -74,8 +74,36 @@ export interface FileChecks {
 /** By `topic-partition`. */
 export type Manifest = ReadonlyMap<string, ManifestEntry>;
 
+/** kq 1.0 rewrites a manifest only if an entry differs from its own, so the journal's mark is in one. */
+interface StoredManifest {
+  readonly logs: Record<string, ManifestEntry & { usesJournal?: true }>;
+}
+
 export function encodeManifest(manifest: Manifest): Uint8Array {
-  return encodeCheckedJson({ logs: Object.fromEntries(manifest) });
+  const logs: StoredManifest["logs"] = Object.fromEntries(manifest);
+  for (const [name, entry] of manifest.entries().take(1)) {
+    logs[name] = { ...entry, usesJournal: true };
+  }
+  return encodeCheckedJson({ logs });
+}
+
+/** Whether a release that knows no journal has written the manifest last. */
+export function isManifestWithoutJournal(
+  disk: Disk,
+  directory: string,
+): boolean {
+  const path = `${directory}/${MANIFEST}`;
+  const bytes = readWhole(disk, path);
+  try {
+    if (bytes === null) return false;
+    const [first] = Object.values(
+      decodeCheckedJson<StoredManifest>(path, bytes).logs,
+    );
+    return first !== undefined && !first.usesJournal;
+  } catch (error) {
+    if (error instanceof CorruptFileError) return false;
+    throw error;
+  }
 }
 
 /** Reads a manifest, which may be stale; `null` if it is missing or corrupt. */
@@ -88,10 +116,11 @@ export function readManifest(
   const bytes = readWhole(disk, path);
   if (bytes === null) return null;
   try {
-    const { logs } = decodeCheckedJson<{ logs: Record<string, ManifestEntry> }>(
+    const { logs } = decodeCheckedJson<StoredManifest>(
       path,
       bytes,
     );
+    delete Object.values(logs)[0]?.usesJournal;
     return new Map(Object.entries(logs));
   } catch (error) {
     if (!(error instanceof CorruptFileError)) throw error;

@@ -25,7 +25,10 @@ function withLog(
 ): Promise<void> {
   const sim = simHost(1, { disk: { syncDelayMs: 2 } });
   return sim.run(async () => {
-    const { dirs, log } = await createTestLog(sim.host, testTopicConfig());
+    const { dirs, log } = await createTestLog(
+      sim.host,
+      testTopicConfig({ "write.caching": "true" }),
+    );
     const nowMs = sim.host.clock.wallMs();
     for (let offset = 0; offset < 100; offset += 2) {
       appendTest(log, [VALUE, VALUE], {

@@ -20,6 +20,7 @@ import { writeCleanShutdown } from "../log_recovery/clean_shutdown.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { finalSync } from "../../platform/host/final_sync.ts";
 import { forgetKernelLife } from "../log_recovery/boot_id.ts";
+import { pendingReplay, replayJournal } from "../journal/replay_journal.ts";
 import { rebuildPartition } from "./rebuild_partition.ts";
 import { replaceFile } from "../../platform/host/replace_file.ts";
 import { parseFileOffset } from "../partition_files.ts";
@@ -40,7 +41,7 @@ interface RepairOptions {
   readonly withRecords?: boolean;
   /** Truncates log tails that were never synced and are invalid. */
   readonly truncateTail: boolean;
-  /** Notified of each `.log` that is truncated, in one line. */
+  /** Notified of a replay of the journal, and of each `.log` that is truncated, in one line. */
   readonly report: (text: string) => void;
 }
 
@@ -63,10 +64,22 @@ export async function repairDirectory(
   const { withRecords, names } = options;
   const verify = (known?: ReadonlyMap<string, Verified>) =>
     verifyDirectory(disk, directory, { withRecords, names, known });
-  forgetKernelLife(disk, directory);
   const before = verify();
-  const sound = new Map(before.partitions);
-  for (const [name, { findings, deleted }] of before.partitions) {
+  const { names: replayedNames, mayLackRecords } = pendingReplay(
+    disk,
+    directory,
+  );
+  // A start must find a corrupt journal, to report the loss.
+  if (mayLackRecords) return { before, after: before };
+  await replayJournal(disk, directory, options.report);
+  forgetKernelLife(disk, directory);
+  const replayed = verify(
+    new Map(
+      [...before.partitions].filter(([name]) => !replayedNames.has(name)),
+    ),
+  );
+  const sound = new Map(replayed.partitions);
+  for (const [name, { findings, deleted }] of replayed.partitions) {
     if (findings.length + deleted.length > 0) sound.delete(name);
     const isSwept = deleted.length > 0 ||
       findings.some(({ repair }) => repair === "remove");
@@ -74,7 +87,9 @@ export async function repairDirectory(
     sweepFolder(disk, `${directory}/${name}`);
     await syncDirectory(disk, `${directory}/${name}`);
   }
-  const swept = sound.size === before.partitions.size ? before : verify(sound);
+  const swept = sound.size === replayed.partitions.size
+    ? replayed
+    : verify(sound);
   for (const name of swept.partitions.keys()) {
     if (!sound.has(name)) await repairPartition(disk, name, swept, options);
   }

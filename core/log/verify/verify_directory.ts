@@ -21,6 +21,8 @@ import {
 import { DELETE_SUFFIX, parsePartitionName } from "../partition_files.ts";
 import { isRenewed } from "../directories/recreated_logs.ts";
 import { readRetired } from "../directories/retired_logs.ts";
+import { JOURNAL_FILES } from "../journal/journal_format.ts";
+import { pendingReplay } from "../journal/replay_journal.ts";
 import { LOG_SUFFIX } from "../segment/segment.ts";
 import { TEMPORARY_SUFFIX } from "../../platform/host/replace_file.ts";
 import {
@@ -86,6 +88,21 @@ export function verifyDirectory(
     });
   const isWhole = options.names === undefined;
   const names = options.names ?? partitionNames(disk, directory);
+  const replay = pendingReplay(disk, directory);
+  for (const name of names.filter((name) => replay.names.has(name))) {
+    find(
+      name,
+      "lacks records that the journal has: a start or a repair replays them",
+      "rebuild",
+    );
+  }
+  if (replay.mayLackRecords) {
+    find(
+      JOURNAL_FILES[0],
+      "the journal is corrupt: acknowledged records may be missing",
+      "none",
+    );
+  }
   const checkpoints = readCheckpoints(disk, directory, (name, reason) => {
     if (isWhole) find(name, reason, "rebuild");
   });

@@ -53,6 +53,7 @@ const SLOW_LOG_INTERVAL_MS = 10_000;
 /** How long a call is retried without a free descriptor. Meanwhile the directory is only stalled. */
 const SHORTAGE_MS_MAX = 600_000;
 
+const CHECK_DEVICE = "Check the device's latency";
 const RESOLVED = Promise.resolve();
 
 /** The log directory that uses a writer. */
@@ -139,7 +140,7 @@ export class DirectoryWriter {
     return this.#overdue?.isDone === false;
   }
 
-  /** From when the queue has hung for `log.dir.stall.timeout.ms` until it is empty. */
+  /** From when the queue or a sync has hung for `log.dir.stall.timeout.ms` until both are done. */
   get isStalled(): boolean {
     return this.#isStalled;
   }
@@ -266,6 +267,24 @@ export class DirectoryWriter {
     });
   }
 
+  /** Lets a sync that acknowledgements wait for stall the directory, as a queued call can. */
+  watchSync(sync: Promise<void>): void {
+    if (this.#owner === null) return;
+    this.#stalls.noteSyncBegun();
+    this.#cancelTick ??= this.#clock.after(TICK_MS, this.#ticked);
+    sync.then(this.#synced, this.#synced);
+  }
+
+  readonly #synced = (): void => {
+    this.#stalls.noteSyncEnded();
+    if (this.#isStalled && this.isIdle) this.#setStalled(false);
+  };
+
+  get #isSyncOverdue(): boolean {
+    return this.#stalls.syncWaitMs >=
+      (this.#owner?.stallTimeoutMs() ?? Infinity);
+  }
+
   readonly #wake = (): void => {
     this.#isWakeDue = false;
     this.#unannouncedBytes = 0;
@@ -319,7 +338,7 @@ export class DirectoryWriter {
     for (const done of this.#calls.splice(0, doneCount)) this.#end(done, null);
     if (error !== null) this.#firstFailed(error);
     if (!this.isIdle) return this.#submit();
-    if (this.#isStalled) this.#setStalled(false);
+    if (this.#isStalled && !this.#isSyncOverdue) this.#setStalled(false);
     if (this.#owner === null) this.#stop();
   }
 
@@ -391,31 +410,28 @@ export class DirectoryWriter {
 
   readonly #ticked = (): void => {
     this.#cancelTick = null;
-    this.#stalls.tick();
+    this.#stalls.tick(this.#calls[0]);
     this.#isBackingOff = false;
     this.#progressed();
-    if (this.isIdle) return;
-    this.#cancelTick ??= this.#clock.after(TICK_MS, this.#ticked);
     const owner = this.#owner;
+    if (this.isIdle && !(owner !== null && this.#stalls.isSyncing)) return;
+    this.#cancelTick ??= this.#clock.after(TICK_MS, this.#ticked);
     if (owner === null || this.#isStalled) return;
+    if (this.#isSyncOverdue) {
+      const waitMs = this.#stalls.syncWaitMs;
+      const waiting = `an fsync has waited for ${waitMs} ms`;
+      return this.#stall(owner, waiting, waitMs, CHECK_DEVICE);
+    }
+    if (this.isIdle) return;
     const oldest = this.#calls[0];
     const ageMs = this.#stalls.ageMs(oldest);
     if (ageMs > 0) this.#overdue = oldest;
     const nowMs = this.#clock.monotonicMs();
-    const advice = this.#retried?.message ?? "Check the device's latency";
+    const advice = this.#retried?.message ?? CHECK_DEVICE;
     const waiting = `${describe(oldest)} has waited for ${ageMs} ms`;
     const verdict = this.#stalls.judge(oldest, owner.stallTimeoutMs());
     if (verdict === "stalled") {
-      owner.report(
-        `Log directory "${this.path}" is stalled: ${waiting}. ` +
-          `It rejects writes and gives up its leaderships until that is done. ${advice}`,
-        eventFacts({
-          kind: "disk-stalled",
-          cause:
-            `a write to "${this.path}" has waited for ${ageMs} ms, so the directory rejects writes and gives up its leaderships`,
-        }),
-      );
-      this.#setStalled(true);
+      this.#stall(owner, waiting, ageMs, advice);
     } else if (
       verdict === "slow" && nowMs - this.#slowLoggedMs >= SLOW_LOG_INTERVAL_MS
     ) {
@@ -426,6 +442,24 @@ export class DirectoryWriter {
       );
     }
   };
+
+  #stall(
+    owner: WriterOwner,
+    waiting: string,
+    ageMs: number,
+    advice: string,
+  ): void {
+    owner.report(
+      `Log directory "${this.path}" is stalled: ${waiting}. ` +
+        `It rejects writes and gives up its leaderships until that is done. ${advice}`,
+      eventFacts({
+        kind: "disk-stalled",
+        cause:
+          `a write to "${this.path}" has waited for ${ageMs} ms, so the directory rejects writes and gives up its leaderships`,
+      }),
+    );
+    this.#setStalled(true);
+  }
 
   #setStalled(isStalled: boolean): void {
     this.#isStalled = isStalled;

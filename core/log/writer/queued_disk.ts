@@ -4,6 +4,7 @@
 
 import type { FileRange } from "../../platform/base/file_range.ts";
 import type {
+  DirectFile,
   Disk,
   File,
   FileInfo,
@@ -64,6 +65,15 @@ export class QueuedDisk implements Disk {
 
   open(path: string, mode: OpenMode): File {
     return this.#at(path).open(path, mode);
+  }
+
+  /** Its writes bypass the queue, so the file must be synced before. */
+  openDirect(path: string): DirectFile | null {
+    return this.#disk.openDirect?.(path) ?? null;
+  }
+
+  allocateAligned(sizeBytes: number): Uint8Array {
+    return this.#disk.allocateAligned?.(sizeBytes) ?? new Uint8Array(sizeBytes);
   }
 
   openFilesLimit(): number | null {

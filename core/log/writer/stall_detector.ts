@@ -11,9 +11,16 @@ export class StallDetector {
   /** How many calls have succeeded, and when the last one did. */
   #doneCount = 0;
   #progressTick = 0;
+  /** The syncs in progress, and when the last one ended or the first began. */
+  #syncCount = 0;
+  #syncTick = 0;
 
-  tick(): void {
+  /** @param oldest The oldest queued call. A sync waits for a slow queue, which is judged by itself. */
+  tick(oldest: QueuedCall | undefined): void {
     this.#tick++;
+    if (oldest !== undefined && this.ageMs(oldest) > 0) {
+      this.#syncTick = this.#tick;
+    }
   }
 
   noteQueued(queued: QueuedCall): void {
@@ -24,6 +31,24 @@ export class StallDetector {
   noteDone(count: number): void {
     this.#doneCount += count;
     this.#progressTick = this.#tick;
+  }
+
+  noteSyncBegun(): void {
+    if (this.#syncCount++ === 0) this.#syncTick = this.#tick;
+  }
+
+  noteSyncEnded(): void {
+    this.#syncCount--;
+    this.#syncTick = this.#tick;
+  }
+
+  get isSyncing(): boolean {
+    return this.#syncCount > 0;
+  }
+
+  /** For how long syncs have been in progress without any ending, at least. */
+  get syncWaitMs(): number {
+    return this.isSyncing ? this.#msSince(this.#syncTick) : -Infinity;
   }
 
   /** How long a call has waited, at least. */

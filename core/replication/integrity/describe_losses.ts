@@ -15,6 +15,7 @@ interface LastReplica {
   /** Why a log that existed is gone; `null` if it may never have been created. */
   readonly whyAbsent: () => string | null;
   readonly isOldSnapshot: boolean;
+  readonly hadCorruptJournal: boolean;
 }
 
 /** The loss of a log's end, or of the whole log. */
@@ -44,6 +45,11 @@ export function endLoss(replica: LastReplica): Loss | null {
   if (replica.isOldSnapshot) {
     return suspected(
       "the broker started with a snapshot of its disk from before its last run",
+    );
+  }
+  if (replica.hadCorruptJournal) {
+    return suspected(
+      "the journal of its log directory was corrupt after a power cut",
     );
   }
   if (log?.integrity.isUnfinishedCopy) {

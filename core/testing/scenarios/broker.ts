@@ -29,7 +29,6 @@ const TROUBLE_COUNT = 12;
 /** The limit on virtual time for the whole run. */
 const LIMIT_MS = 3_600_000;
 const BROKER = {
-  "log.flush.interval.messages": 1,
   "log.segment.bytes": 3000,
   "auto.create.topics.enable": "false",
 };

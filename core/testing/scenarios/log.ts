@@ -56,7 +56,8 @@ export const logScenario: Scenario = {
     });
     const topicConfig = testTopicConfig({
       "segment.bytes": 500 + random.below(3000),
-      "flush.messages": random.pick([1, 1, 7, 1_000_000]),
+      "flush.messages": random.pick([1, 7, 1_000_000, 1_000_000]),
+      "write.caching": random.pick(["false", "false", "true"]),
       "flush.ms": random.pick([50, 5000, 1_000_000]),
       "index.interval.bytes": random.pick([0, 200, 4096]),
       "file.delete.delay.ms": random.pick([0, 1000]),

@@ -59,7 +59,6 @@ const LIST_OFFSETS = [listOffsetsRequest, listOffsetsResponse] as const;
 const BROKER = {
   "auto.create.topics.enable": "false",
   "log.cleaner.backoff.ms": 1000,
-  "log.flush.interval.messages": 1,
   "log.segment.bytes": 3000,
   "offsets.topic.num.partitions": 2,
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": 500,

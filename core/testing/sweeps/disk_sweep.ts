@@ -18,6 +18,8 @@ export interface SweepWorkload {
   readonly name: string;
   /** Directories that exist from the start, besides `/data`. */
   readonly directories?: readonly string[];
+  /** The calls after whose crash a start has most to do, if they are not among the first few hundred. */
+  readonly firstCrashCalls?: readonly number[];
   readonly begin: (sim: SimHost) => SweepLife;
 }
 

@@ -4,6 +4,7 @@
 import { compactionWorkload } from "./compaction_sweep.ts";
 import { directoriesWorkload } from "./directories_sweep.ts";
 import type { SweepWorkload } from "./disk_sweep.ts";
+import { journalWorkload } from "./journal_sweep.ts";
 import { rolledWorkload, smallWorkload } from "./log_sweep.ts";
 import { moveWorkload } from "./move_sweep.ts";
 import { movesWorkload } from "./moves_sweep.ts";
@@ -28,6 +29,7 @@ export const DISK_WORKLOADS: readonly SweepWorkload[] = [
   transactionsWorkload,
   smallTransactionsWorkload,
   deferredAppendsWorkload,
+  journalWorkload,
   ...[rolledWorkload, compactionWorkload].map(onSlowDisk),
   ...[
     retentionWorkload,
@@ -36,5 +38,6 @@ export const DISK_WORKLOADS: readonly SweepWorkload[] = [
     moveWorkload,
     movesWorkload,
     transactionsWorkload,
+    journalWorkload,
   ].slice(0, caseCount(0, Infinity)).map(onSlowDisk),
 ];

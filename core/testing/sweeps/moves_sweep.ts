@@ -121,6 +121,7 @@ async function check(
   { isAllKept }: LifeEnd,
 ): Promise<void> {
   const { model } = world;
+  const wasFlushed = model.wasCreatedDurably;
   let dirs = await openAsOperator(host, world);
   const log = dirs.log("t", 0);
   ok(log !== undefined || !model.wasCreatedDurably, "the log is lost");
@@ -142,7 +143,9 @@ async function check(
     deepEqual(verifyDirectory(host.disk, directory).findings, []);
     return host.disk.list(directory).filter((name) => name.startsWith("t-"));
   });
-  deepEqual(folders, ["t-0"]);
+  // Before the first flush and the first manifest, a start keeps the segments after a torn one.
+  const isKept = (name: string) => !wasFlushed && name.endsWith("-stray");
+  deepEqual(folders.filter((name) => !isKept(name)), ["t-0"]);
   dirs = await openLogs(host);
   strictEqual(dirs.wasClean, true);
   model.checkRunning(dirs.log("t", 0)!);

@@ -10,6 +10,7 @@
 import { hostError } from "./error.ts";
 import { diskCallEnded, waitedForDisk } from "./stalls.ts";
 import { monotonicMs } from "../linux/clock.ts";
+import { allocateAligned, openDirect } from "../linux/direct_file.ts";
 import { isKnownMissing } from "../linux/libc.ts";
 import { fileSystemSpace, openFilesLimit } from "../linux/posix.ts";
 import { TESTED_DENO } from "./runtime_probe.ts";
@@ -213,6 +214,8 @@ function restrictToOwner(path: string, file: Deno.FsFile): void {
 /** The disk of the operating system. */
 export class DenoDisk implements Disk {
   readonly openFilesLimit: () => number | null = openFilesLimit;
+  readonly openDirect = openDirect;
+  readonly allocateAligned = allocateAligned;
   readonly uncache = uncache;
   readonly isReadingCold = isReadingCold;
   readonly prefetch = prefetch;

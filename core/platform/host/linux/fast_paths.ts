@@ -20,6 +20,8 @@ export const FAST_PATHS = {
   loopbackReno: { row: "fetch 1 MiB, 50 consumers" },
   /** `pread` and `pwrite`: `positional_io.ts`. */
   positionalIo: { row: "fetch 32 KiB, 50 consumers" },
+  /** The journal's writes bypass the page cache: `direct_file.ts`. */
+  directJournal: { row: "3 replicas, acks=all, 100 B, 100 connections" },
   /** The CPU's CRC-32C instruction: `crc32c.ts`. */
   crcInstruction: { row: "128 kB batches, uncompressed" },
   /** The system's libzstd: `zstd.ts`. */

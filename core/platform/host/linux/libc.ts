@@ -17,6 +17,12 @@ const CALLS = {
   write: { parameters: ["i32", "buffer", "usize"], result: "i32" },
   pread: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
   pwrite: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
+  pwriteOffLoop: {
+    name: "pwrite",
+    parameters: ["i32", "buffer", "usize", "i64"],
+    result: "i32",
+    nonblocking: true,
+  },
   preadv2: {
     parameters: ["i32", "buffer", "i32", "i64", "i32"],
     result: "i32",
@@ -64,7 +70,14 @@ export type Linux = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 const O_CLOEXEC = 0o2000000;
 const F_OK = 0;
 const ENOENT = 2;
-const ACCESS = { read: 0, write: 1, update: 2 };
+const O_DSYNC = 0o10000;
+const O_DIRECT = globalThis.Deno?.build.arch === "aarch64" ? 0o200000 : 0o40000;
+const ACCESS = {
+  read: 0,
+  write: 1,
+  update: 2,
+  writeDirect: 1 | O_DIRECT | O_DSYNC,
+};
 const utf8 = new TextEncoder();
 /** PATH_MAX. */
 const pathBytes = new Uint8Array(4096);

@@ -2,8 +2,8 @@
 //
 // The high watermark is the limit of what consumers may see. It follows the log end offset
 // as far as all in-sync replicas have the records. The leader's own records count once
-// they are written, and with `flush.messages=1` once they are synced. Followers get only
-// what is written, so their progress is measured against that.
+// they are written, and once all up to them that wait for the disk are durable. Followers get
+// only what is written, so their progress is measured against that.
 
 import { ignore } from "../../../platform/base/ignore.ts";
 import { type AppendResult, nothingAppended } from "../../../log/log_parts.ts";
@@ -52,6 +52,9 @@ export interface Appended {
    */
   readonly durable: Promise<void> | null;
 }
+
+/** Which replicas must have an append before its producer gets a response. */
+type Acks = "none" | "leader" | "all";
 
 /** The leader role, for one log. It lasts through consecutive leader epochs of this broker. */
 export class Leader<P extends LedPartition> {
@@ -103,7 +106,7 @@ export class Leader<P extends LedPartition> {
     const endOffset = this.log.logEndOffset;
     const durable = this.log.settle();
     this.#safeEnd = durable === null ? endOffset : this.log.recoveryPoint;
-    durable?.then(() => this.#onDurable(endOffset, false), () => {});
+    durable?.then(() => this.#onDurable(endOffset, "all"), () => {});
   }
 
   /** Applies the partition's leadership, which is of the current leader epoch. */
@@ -140,10 +143,11 @@ export class Leader<P extends LedPartition> {
         onNewProducer: options.onNewProducer,
         isOwnWork: options.isOwnWork,
         verification: options.verification,
+        skipsSync: !options.needsAll,
         // Batches that keep their offsets come in several parts, each after the last.
         mayDefer: origin !== "replica",
       }),
-      isLeaderAck,
+      options.needsAll ? "all" : isLeaderAck ? "leader" : "none",
     );
   }
 
@@ -153,14 +157,14 @@ export class Leader<P extends LedPartition> {
     const leaderEpoch = this.#leaderEpoch;
     return this.#appended(
       this.log.appendMarker(end, { leaderEpoch, nowMs, mayDefer: true }),
-      false,
+      "all",
     );
   }
 
   appendNothing(): Appended {
     const { log } = this;
     const none = nothingAppended(log.logEndOffset, log.earliestOffset);
-    return this.#appended({ ...none, durable: log.settle() }, false);
+    return this.#appended({ ...none, durable: log.settle() }, "all");
   }
 
   /** @throws {KafkaError} NOT_ENOUGH_REPLICAS. */
@@ -206,17 +210,17 @@ export class Leader<P extends LedPartition> {
   }
 
   /** Makes appended records visible to readers as soon as allowed. */
-  #appended(result: AppendResult, isLeaderAck: boolean): Appended {
+  #appended(result: AppendResult, acks: Acks): Appended {
     const endOffset = result.lastOffset + 1;
-    if (isLeaderAck) this.#partition.acks.accepted(endOffset);
+    if (acks === "leader") this.#partition.acks.accepted(endOffset);
     if (this.#hasFollowers) {
       const { written } = this.log;
       if (written === null) this.#wakeFollowers();
       else written.then(this.#wakeFollowers, ignore);
     }
     let durable: Promise<void> | null = null;
-    if (result.durable === null) this.#onDurable(endOffset, isLeaderAck);
-    else durable = this.#whenDurable(result.durable, endOffset, isLeaderAck);
+    if (result.durable === null) this.#onDurable(endOffset, acks);
+    else durable = this.#whenDurable(result.durable, endOffset, acks);
     return {
       baseOffset: result.baseOffset,
       endOffset,
@@ -233,12 +237,12 @@ export class Leader<P extends LedPartition> {
   #whenDurable(
     durable: Promise<void>,
     endOffset: number,
-    isLeaderAck: boolean,
+    acks: Acks,
   ): Promise<void> {
     const leaderEpoch = this.#leaderEpoch;
     return this.#partition.disk.unlessStalled(durable, (hasFailed) => {
       const isLeading = !this.#hasResigned;
-      this.#onDurable(endOffset, isLeaderAck && !hasFailed);
+      this.#onDurable(endOffset, hasFailed ? "none" : acks);
       // As a follower, this broker may have truncated the records by now.
       return isLeading || leaderEpoch === this.#partition.leadership.leaderEpoch
         ? null
@@ -247,10 +251,18 @@ export class Leader<P extends LedPartition> {
   }
 
   /** Called when the records before an offset are as durable here as the topic requires. */
-  #onDurable(offset: number, isLeaderAck: boolean): void {
+  #onDurable(offset: number, acks: Acks): void {
     if (this.#hasResigned) return;
     const endOffset = Math.min(offset, this.log.writtenEndOffset);
-    if (isLeaderAck) this.#partition.acks.acknowledged(endOffset);
+    if (acks === "leader") this.#partition.acks.acknowledged(endOffset);
+    // A write with acks=1 must not make an earlier one visible that a power cut could still take.
+    const earlier = acks === "all" ? null : this.log.whenSynced();
+    if (earlier === null) this.#onSafe(endOffset);
+    else earlier.then(() => this.#onSafe(endOffset), ignore);
+  }
+
+  #onSafe(endOffset: number): void {
+    if (this.#hasResigned) return;
     if (endOffset > this.#safeEnd) this.#safeEnd = endOffset;
     this.#advanceHighWatermark();
   }

@@ -126,7 +126,7 @@ class BadDays {
         "metadata.recovery.timeout.ms": 1000,
         "unclean.leader.election.enable": String(random.chance(0.5)),
       },
-      ...this.#isFlushing && { "log.flush.interval.messages": 1 },
+      ...!this.#isFlushing && { "write.caching": "true" },
       ...shape.config,
     };
     this.#brokers = [1, 2, 3].map((id) =>
@@ -284,7 +284,7 @@ class BadDays {
         broker.crash("power");
       }
     });
-    // With flush.messages=1, only a lost disk may take a synced copy.
+    // Without write.caching, only a lost disk may take a synced copy.
     const isSafe = this.#isFlushing && !this.#kinds.includes("wiped disk") &&
       !this.#kinds.includes("old copy");
     if (isSafe) {

@@ -126,7 +126,7 @@ class ClusterStory {
       // With the small value, followers need several fetches to catch up.
       "replica.fetch.max.bytes": random.pick([600, 1_048_576]),
       "log.segment.bytes": random.pick([2000, 1_000_000]),
-      ...(this.#isFlushing ? { "log.flush.interval.messages": 1 } : {}),
+      ...!this.#isFlushing && { "write.caching": "true" },
       // Below the session timeout, so that stalls and partitions cause false alarms.
       ...(run.seed % 3 === 0 && { "controller.fast.failover.timeout.ms": 900 }),
       ...shape.config,

@@ -164,7 +164,9 @@ export async function runFaultModel(
     for (const id of world.ids) nodes.start(id);
     await nodes.heal();
     const workload = new Workload(nodes);
-    await workload.createTopics(faults.includes("power cut of all nodes"));
+    await workload.createTopics(
+      !faults.includes("power cut of all nodes") && run.seed % 2 === 0,
+    );
     const idsWithGaps = new Set<number>();
     for (const name of faults) {
       const stage: Stage = { nodes, workload, id: random.pick(world.ids) };

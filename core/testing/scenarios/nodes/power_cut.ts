@@ -1,6 +1,7 @@
-// All nodes lose power just after a roll, with the default flush settings. What must hold:
+// All nodes lose power just after a roll. Two topics have `write.caching`. What must hold:
 //
-//   records   what was flushed survives, the replicas agree, and a log that is whole on one disk stays whole
+//   records   what was flushed survives, and all that a topic with default settings has acknowledged;
+//             the replicas agree, and a log that is whole on one disk stays whole
 //   reports   a partition reports missing records only if it lost acknowledged ones
 
 import { createProducer } from "../../../client/producer.ts";
@@ -11,13 +12,15 @@ import { committedValues } from "./committed_values.ts";
 import { check, type Scenario, type ScenarioRun } from "../scenario.ts";
 
 const PARTITION_COUNT = 6;
-const POLICIES = ["delete", "compact"];
+const DURABLE = "durable";
+/** The cached topics are named after their cleanup policy. */
+const TOPICS = ["delete", "compact", DURABLE];
 const ROUND_RECORD_COUNT = 3;
 
 export const powerCutScenario: Scenario = {
   name: "power-cut",
   shows:
-    "after a power cut of all nodes with default flushing, the best log leads, and loss reports are true",
+    "after a power cut of all nodes default topics lose nothing, the best log of a cached topic leads, and loss reports are true",
   run: runPowerCut,
 };
 
@@ -32,16 +35,16 @@ async function runPowerCut(run: ScenarioRun): Promise<void> {
   const { world, random } = nodes;
   const logsOf = (id: number) =>
     [...world.broker(id).logDirs.logs()].filter(({ topic }) =>
-      POLICIES.includes(topic)
+      TOPICS.includes(topic)
     );
   await nodes.client.run(async () => {
     for (const id of world.ids) nodes.start(id);
     await nodes.settle();
-    for (const name of [...POLICIES, "flushed"]) {
+    for (const name of [...TOPICS, "transactional"]) {
       const config = new Map(
-        name === "flushed"
-          ? [["flush.messages", "1"]]
-          : [["cleanup.policy", name]],
+        name === DURABLE || name === "transactional"
+          ? []
+          : [["cleanup.policy", name], ["write.caching", "true"]],
       );
       await world.broker(1).cluster.createTopic({
         name,
@@ -59,7 +62,7 @@ async function runPowerCut(run: ScenarioRun): Promise<void> {
     await transactional.initTransactions();
     transactional.beginTransaction();
     await transactional.send({
-      topic: "flushed",
+      topic: "transactional",
       partition: 0,
       key: "k",
       value: "committed",
@@ -127,7 +130,9 @@ async function runPowerCut(run: ScenarioRun): Promise<void> {
         others.every((each) => `${each}` === `${keys}`),
         `The replicas of ${name} differ: ${[keys, ...others].join(" | ")}`,
       );
-      const keptCount = whole.has(name) ? count : ROUND_RECORD_COUNT;
+      const keptCount = topic === DURABLE || whole.has(name)
+        ? count
+        : ROUND_RECORD_COUNT;
       check(
         keys[keptCount - 1] === String(keptCount - 1),
         `${name} has only ${keys} of the first ${keptCount} records`,
@@ -135,8 +140,10 @@ async function runPowerCut(run: ScenarioRun): Promise<void> {
       if (keys.length < count) shortened.add(name);
     }
     check(
-      committedValues(world.broker(1).logDirs.log("flushed", 0)!).has("k"),
-      "A flushed transaction is lost",
+      committedValues(world.broker(1).logDirs.log("transactional", 0)!).has(
+        "k",
+      ),
+      "A committed transaction is lost",
     );
     for (
       const { topic, partition, message } of await nodes.probe.takeLosses()

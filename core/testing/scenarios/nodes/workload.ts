@@ -49,12 +49,16 @@ export class Workload {
     this.#producer = this.#newProducer({});
   }
 
-  async createTopics(isFlushed: boolean): Promise<void> {
+  async createTopics(isCached: boolean): Promise<void> {
     const { world, random } = this.#nodes;
     const { cluster } = world.broker(1);
-    const flushing = new Map([["flush.messages", "1"]]);
     const configOf = (config: Record<string, string>) =>
-      new Map([...Object.entries(config), ...isFlushed ? flushing : []]);
+      new Map(
+        Object.entries({
+          ...config,
+          ...isCached && { "write.caching": "true" },
+        }),
+      );
     for (const [name, config] of Object.entries(TOPICS)) {
       const replicas = [...new Set([random.pick(world.ids), ...world.ids])];
       const assignments = new Map([[0, replicas]]);
@@ -69,7 +73,6 @@ export class Workload {
     await cluster.createTopic({
       name: UNREPLICATED,
       assignments: new Map(world.ids.map((id) => [id - 1, [id]])),
-      config: flushing,
     });
     for (const id of world.ids) this.#unreplicated.set(id, new Set());
     await this.#nodes.settle();

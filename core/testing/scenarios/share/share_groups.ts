@@ -104,7 +104,6 @@ class ShareStory {
       "auto.create.topics.enable": "false",
       "replica.lag.time.max.ms": 2000,
       "min.insync.replicas": 2,
-      "log.flush.interval.messages": 1,
       "offsets.topic.num.partitions": 1,
       "group.share.min.record.lock.duration.ms": 1000,
       "group.share.record.lock.duration.ms": 1000,

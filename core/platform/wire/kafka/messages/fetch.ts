@@ -11,6 +11,7 @@
 // adds `highWatermark`. Kafka 4 no longer has v0 to v3. v18 came with Kafka 4.
 
 import { type Infer, message } from "../schema.ts";
+import { kqFlag } from "./share_extensions.ts";
 
 export const fetchRequest = message({
   key: 1,
@@ -162,6 +163,8 @@ export const fetchResponse = message({
                 epoch: { type: "int32", default: -1 },
               },
             },
+            /** kq's own, for a follower: no producer waits for the disk to have these records. */
+            skipsSync: { ...kqFlag, since: 12, ignorable: true },
             abortedTransactions: {
               since: 4,
               nullableSince: 4,

@@ -1,6 +1,6 @@
-// All brokers lose power during a transaction on a topic with `flush.messages=1`.
+// All brokers lose power during a transaction.
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
 import {
   type BrokerWorld,
@@ -14,36 +14,45 @@ import {
 
 const STATE = "__transaction_state";
 
-/** Broker 1 leads the flushed topic `t`, the topic `plain`, and the transaction coordinator's. */
+/** Broker 1 leads the topic `t`, and the transaction coordinator's. With `isCached`, only `t` asks for durability. */
 function withTopics(
   ids: number[],
+  isCached: boolean,
   test: (world: BrokerWorld) => Promise<void>,
 ): Promise<void> {
   return withBrokers(ids.length, async (world) => {
-    for (const name of ["t", "plain", STATE]) {
+    for (const name of ["t", STATE]) {
       await world.broker(1).broker.cluster.createTopic({
         name,
         assignments: new Map([[0, ids]]),
-        config: new Map(name === "t" ? [["flush.messages", "1"]] : []),
+        config: new Map(
+          isCached && name === "t" ? [["flush.messages", "1"]] : [],
+        ),
       });
     }
     await sleep(world.zk.host.clock, 1000);
     await test(world);
-  }, { overridesOf: () => ({ "log.retention.ms": -1 }) });
+  }, {
+    overridesOf: () => ({
+      "log.retention.ms": -1,
+      "write.caching": String(isCached),
+    }),
+  });
 }
 
 for (const version of [OLDER_PRODUCE, NEWER_PRODUCE]) {
-  for (const ids of [[1], [1, 2, 3]]) {
-    Deno.test(`the next producer aborts a transaction that was open in a power cut (Produce v${version}, ${ids.length} brokers)`, () =>
-      withTopics(ids, async (world) => {
+  for (
+    const [ids, isCached] of [[[1], false], [[1], true], [
+      [1, 2, 3],
+      false,
+    ]] as [number[], boolean][]
+  ) {
+    Deno.test(`the next producer aborts a transaction that was open in a power cut (Produce v${version}, ${ids.length} brokers, write.caching=${isCached})`, () =>
+      withTopics(ids, isCached, async (world) => {
         const before = await TestProducer.begin(world.broker(1), "x", version);
         equal(await before.write(["first"]), 0);
         equal(await before.end(true), 0);
         equal(await before.write(["uncommitted"]), 0);
-        for (const { broker } of world.brokers) {
-          const log = broker.logDirs.log(STATE, 0)!;
-          equal(log.recoveryPoint, log.logEndOffset);
-        }
         for (const machine of world.machines) machine.crash("power", "lost");
         for (const machine of world.machines) machine.restart();
         await Promise.all(ids.map((id) => world.start(id)));
@@ -62,13 +71,3 @@ for (const version of [OLDER_PRODUCE, NEWER_PRODUCE]) {
       }));
   }
 }
-
-Deno.test("a transaction on other topics waits for no flush", () =>
-  withTopics([1], async (world) => {
-    const producer = await TestProducer.begin(world.broker(1), "x");
-    equal(await producer.write(["a"], "plain"), 0);
-    equal(await producer.end(true), 0);
-    const log = world.broker(1).broker.logDirs.log(STATE, 0)!;
-    ok(log.logEndOffset > 0);
-    equal(log.recoveryPoint, 0);
-  }));

@@ -1,0 +1,363 @@
+// The journal of one log directory: a second copy of recent appends, so that one synced write
+// makes the appends of all partitions durable.
+//
+//   append ─► its segment, unsynced
+//          └► the open round ─► one synced write ─► the acknowledgements of that round
+//
+// One round is written at a time, and the next collects entries meanwhile. Two files take turns.
+// When one has had its turn, it is recycled:
+//
+//   its logs are flushed ─► a round says so, durably ─► it is erased, or grows ─► it is the spare
+//
+// The journal may decline an append: before its files exist, or while one is full and the other
+// is not recycled. The log then syncs its own segment, so nothing ever waits for space here.
+// A failed write is final: the directory goes offline.
+
+import { assert } from "../../platform/base/assert.ts";
+import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
+import { ignore } from "../../platform/base/ignore.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
+import type { Host } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { LogDirectoryState } from "../directories/log_directory_state.ts";
+import { allocateBlocks, JournalFile } from "./journal_file.ts";
+import {
+  BLOCK_BYTES,
+  type Entry,
+  entryBytes,
+  JOURNAL_FILES,
+  RoundBuffer,
+  SALT_BYTES,
+} from "./journal_format.ts";
+import {
+  DEFERRED_BYTES_MAX,
+  DEFERRED_MS,
+  FIRST_FILE_BYTES,
+  isNearlyFull,
+  mayUse,
+  mustErase,
+  nextFileBytes,
+  roundBytesMax,
+  TURN_MS,
+} from "./journal_rules.ts";
+import { removeJournal } from "./replay_journal.ts";
+
+/** Leaves the runtime's other blocking threads to the rounds. */
+const FLUSHES_AT_ONCE = 8;
+const RESOLVED = Promise.resolve();
+
+/** What the journal needs of a log that has entries. */
+export interface JournaledLog {
+  /** See `LogFlusher.syncRecords`. */
+  syncRecords(): Promise<void>;
+}
+
+interface JournalOptions {
+  readonly host: Host;
+  readonly path: string;
+  readonly state: LogDirectoryState;
+  /** Runs before the files are created. A failure postpones that. */
+  readonly prepare: () => Promise<void>;
+  /** Called with each write of a round. */
+  readonly onWrite: (written: Promise<void>) => void;
+}
+
+/** The entries of one write. */
+export class Round {
+  readonly sequence: number;
+  readonly outcome = Promise.withResolvers<void>();
+  isDurable = false;
+  /** Whether it is written as soon as possible. */
+  isDue = false;
+
+  constructor(sequence: number) {
+    this.sequence = sequence;
+    this.outcome.promise.catch(ignore);
+  }
+}
+
+export class Journal {
+  readonly #options: JournalOptions;
+  #state: "none" | "creating" | "open" | "closed" = "none";
+  #salt: Uint8Array = new Uint8Array(SALT_BYTES);
+  /** The first has its turn. */
+  #files: JournalFile[] = [];
+  /** The logs with entries in this turn. */
+  #logs = new Set<JournaledLog>();
+  #turnStartMs = 0;
+  #isTurnOver = false;
+  /** The round that takes entries, its buffer, and the buffer of the round before it. */
+  #round: Round | null = null;
+  #buffer: RoundBuffer;
+  #otherBuffer: RoundBuffer;
+  #sequence = 0;
+  #firstLive = 1;
+  /** No replay applies a round before this one. */
+  #durableFirstLive = 1;
+  /** The round of the newest entry that voids others. */
+  #lastLimit: Round | null = null;
+  #writing: Promise<void> | null = null;
+  /** The creation of the files, or the recycling of one. It never rejects. */
+  #preparing: Promise<void> | null = null;
+  #createsFromMs = -Infinity;
+  #cancelDeferred: (() => void) | null = null;
+  #cancelTurn: (() => void) | null = null;
+
+  constructor(options: JournalOptions) {
+    this.#options = options;
+    this.#buffer = this.#newBuffer();
+    this.#otherBuffer = this.#newBuffer();
+  }
+
+  /**
+   * Copies an append into the open round, which is written within `DEFERRED_MS`.
+   *
+   * @param last The round of the log's previous entry.
+   * @returns `null` if the log has to sync the append itself.
+   */
+  append(log: JournaledLog, entry: Entry, last: Round | null): Round | null {
+    if (this.#state !== "open") return null;
+    this.#maybeStartTurn();
+    const [file] = this.#files;
+    const sizeBytes = this.#buffer.sizeBytes + entryBytes(entry);
+    if (sizeBytes > roundBytesMax(file)) {
+      // The next round may start the other file's turn.
+      if (this.#round !== null) this.#hurry(this.#round);
+      return null;
+    }
+    const round = this.#openRound();
+    this.#buffer.add(entry);
+    if (round !== last) this.#logs.add(log);
+    if (file.holdsSinceMs === null) {
+      file.holdsSinceMs = this.#options.host.clock.monotonicMs();
+      this.#endTurnLater();
+    }
+    if (sizeBytes >= DEFERRED_BYTES_MAX) this.#hurry(round);
+    return round;
+  }
+
+  /** Creates the files in the background, unless they exist. */
+  start(): void {
+    if (this.#state !== "none") return;
+    if (this.#options.host.clock.monotonicMs() < this.#createsFromMs) return;
+    this.#state = "creating";
+    this.#prepare(this.#create());
+  }
+
+  /**
+   * Voids earlier entries of a log, if a replay could apply them. See `limitsDurable`.
+   *
+   * @param last The round of the log's last append.
+   */
+  limit(entry: Entry, last: Round): void {
+    if (this.#state !== "open" || !this.isLive(last)) return;
+    this.#maybeStartTurn();
+    const round = this.#lastLimit = this.#openRound();
+    this.#buffer.add(entry);
+    this.#hurry(round);
+  }
+
+  /** Whether a replay could still apply a round. */
+  isLive(round: Round): boolean {
+    return round.sequence >= this.#durableFirstLive;
+  }
+
+  /**
+   * Every flush waits for this first. Otherwise a replay could overwrite synced records with
+   * those that were truncated, or with those of an earlier log with the same name.
+   */
+  get limitsDurable(): Promise<void> | null {
+    return this.#lastLimit && this.whenDurable(this.#lastLimit);
+  }
+
+  /** Writes a round now. @returns `null` if it is durable. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  whenDurable(round: Round): Promise<void> | null {
+    if (round.isDurable) return null;
+    this.#hurry(round);
+    return round.outcome.promise;
+  }
+
+  /** Removes the files. All logs must be flushed. @throws {HostError} */
+  async close(): Promise<void> {
+    if (this.#round !== null) this.#hurry(this.#round);
+    await this.#writing;
+    await this.abandon();
+    this.#options.state.assertOnline();
+    const { host, path } = this.#options;
+    await removeJournal(host.disk, path);
+  }
+
+  /** Writes nothing more. @returns Resolves once the files are closed; it never rejects. */
+  async abandon(): Promise<void> {
+    this.#state = "closed";
+    this.#cancelDeferred?.();
+    this.#cancelTurn?.();
+    this.#round?.outcome.reject(
+      new KafkaError(
+        "KAFKA_STORAGE_ERROR",
+        `Log directory "${this.#options.path}" is closed.`,
+      ),
+    );
+    this.#round = null;
+    if (this.#writing !== null) await this.#writing;
+    if (this.#preparing !== null) await this.#preparing;
+    for (const file of this.#files.splice(0)) file.close();
+  }
+
+  readonly #isOpen = (): boolean => this.#state === "open";
+
+  #newBuffer(): RoundBuffer {
+    const { disk } = this.#options.host;
+    return new RoundBuffer((sizeBytes) => allocateBlocks(disk, sizeBytes));
+  }
+
+  #prepare(work: Promise<void>): void {
+    this.#preparing = work.catch((error) => {
+      if (!this.#isOpen()) return;
+      // Without its recycling, the spare file must never get a turn.
+      this.#options.state.fail(error);
+    }).finally(() => this.#preparing = null);
+  }
+
+  async #create(): Promise<void> {
+    const { host, path, state, prepare } = this.#options;
+    const { disk, clock } = host;
+    const isWanted = (): boolean => this.#state === "creating";
+    try {
+      if (!mayUse(FIRST_FILE_BYTES, disk.space(path).freeBytes)) return;
+      await prepare();
+      this.#salt = host.randomBytes(SALT_BYTES);
+      for (const name of JOURNAL_FILES) {
+        if (!isWanted()) return;
+        this.#files.push(
+          await JournalFile.create(disk, `${path}/${name}`, this.#salt),
+        );
+      }
+      await finalSync(() => disk.syncDirectory(path));
+      this.#turnStartMs = clock.monotonicMs();
+      if (isWanted()) this.#state = "open";
+    } catch (error) {
+      if (isWanted()) state.toStorageError(error);
+    } finally {
+      if (isWanted()) {
+        for (const file of this.#files.splice(0)) file.close();
+        this.#createsFromMs = clock.monotonicMs() + BACKGROUND_BACKOFF_MS;
+        this.#state = "none";
+      }
+    }
+  }
+
+  #openRound(): Round {
+    if (this.#round !== null) return this.#round;
+    const round = this.#round = new Round(++this.#sequence);
+    this.#cancelDeferred ??= this.#options.host.clock.after(DEFERRED_MS, () => {
+      this.#cancelDeferred = null;
+      if (this.#round !== null) this.#hurry(this.#round);
+    });
+    return round;
+  }
+
+  /** The write starts after the current task, so that it has all appends of a request. */
+  #hurry(round: Round): void {
+    if (round.isDue) return;
+    round.isDue = true;
+    this.#writing ??= RESOLVED.then(this.#writeRounds);
+  }
+
+  readonly #writeRounds = async (): Promise<void> => {
+    const { state, onWrite } = this.#options;
+    while (this.#round?.isDue) {
+      const round = this.#round, buffer = this.#buffer;
+      this.#round = null;
+      this.#buffer = this.#otherBuffer;
+      this.#otherBuffer = buffer;
+      const firstLive = this.#firstLive;
+      try {
+        state.assertOnline();
+        const written = this.#files[0].append(
+          buffer.seal(this.#salt, round.sequence, firstLive),
+        );
+        onWrite(written);
+        await written;
+        state.assertOnline();
+      } catch (error) {
+        round.outcome.reject(state.toStorageError(error));
+        void this.abandon();
+        break;
+      }
+      this.#durableFirstLive = firstLive;
+      round.isDurable = true;
+      round.outcome.resolve();
+    }
+    this.#writing = null;
+  };
+
+  /** A turn starts between two rounds, and only if the other file is recycled. */
+  #maybeStartTurn(): void {
+    if (this.#round !== null || this.#preparing !== null) return;
+    const isFull = isNearlyFull(this.#files[0]);
+    if (isFull || this.#isTurnOver) this.#prepare(this.#startTurn(isFull));
+  }
+
+  /** Gives the spare file its turn at once, and then recycles the other. */
+  async #startTurn(wasFull: boolean): Promise<void> {
+    const firstLive = this.#sequence + 1;
+    const { host: { clock, disk }, path } = this.#options;
+    const [used, spare] = this.#files;
+    const logs = [...this.#logs];
+    const fillMs = wasFull ? clock.monotonicMs() - this.#turnStartMs : Infinity;
+    this.#files = [spare, used];
+    spare.position = BLOCK_BYTES;
+    this.#logs = new Set();
+    this.#turnStartMs = clock.monotonicMs();
+    this.#isTurnOver = false;
+    // The caller may be in the middle of an append.
+    await RESOLVED;
+
+    await mapConcurrently(
+      logs,
+      FLUSHES_AT_ONCE,
+      (log) => this.#isOpen() ? log.syncRecords() : RESOLVED,
+    );
+    if (!this.#isOpen()) return;
+    this.#firstLive = firstLive;
+    await this.whenDurable(this.#openRound());
+    assert(
+      this.#durableFirstLive === firstLive,
+      "A file is overwritten only once no replay needs it",
+    );
+    const heldMs = clock.monotonicMs() - (used.holdsSinceMs ?? Infinity);
+    if (mustErase(heldMs, wasFull)) await used.erase(this.#isOpen);
+    if (!this.#isOpen()) return;
+    const sizeBytes = nextFileBytes({
+      sizeBytes: used.sizeBytes,
+      otherSizeBytes: spare.sizeBytes,
+      fillMs,
+      freeBytes: disk.space(path).freeBytes,
+    });
+    await used.growTo(sizeBytes, this.#isOpen);
+  }
+
+  /** Ends a turn from time to time, until neither file holds a record. */
+  #endTurnLater(): void {
+    this.#cancelTurn ??= this.#options.host.clock.after(TURN_MS, () => {
+      this.#cancelTurn = null;
+      if (this.#files.some(({ holdsSinceMs }) => holdsSinceMs !== null)) {
+        this.#endTurnLater();
+        this.#endTurn().catch(ignore);
+      } else if (this.#round === null) {
+        // Frees the memory of the largest rounds.
+        this.#buffer = this.#newBuffer();
+        this.#otherBuffer = this.#newBuffer();
+      }
+    });
+  }
+
+  async #endTurn(): Promise<void> {
+    this.#isTurnOver = true;
+    await this.#preparing;
+    if (this.#round !== null) await this.whenDurable(this.#round);
+    if (this.#isOpen()) this.#maybeStartTurn();
+  }
+}

@@ -1,0 +1,119 @@
+// One of a journal's two files. It is filled with zeros before its use, so that a round changes
+// no metadata of the file system, and costs one write to the device.
+
+import { MIB } from "../../platform/base/units.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
+import {
+  type DirectFile,
+  type Disk,
+  type File,
+  HostError,
+} from "../../platform/host/host.ts";
+import { QueuedFile } from "../writer/queued_file.ts";
+import { BLOCK_BYTES, encodeHeader } from "./journal_format.ts";
+import { FIRST_FILE_BYTES } from "./journal_rules.ts";
+
+/** A round waits for the device behind no more zeros than this. */
+const ZERO_BYTES = MIB;
+
+/** Memory that `JournalFile.append` accepts. */
+export function allocateBlocks(disk: Disk, sizeBytes: number): Uint8Array {
+  return disk.allocateAligned?.(sizeBytes) ?? new Uint8Array(sizeBytes);
+}
+
+export class JournalFile {
+  sizeBytes = FIRST_FILE_BYTES;
+  /** Where the next round starts. */
+  position = BLOCK_BYTES;
+  /** When it got its oldest record, in monotonic time; `null` if it holds none. */
+  holdsSinceMs: number | null = null;
+  readonly #disk: Disk;
+  readonly #file: File;
+  #direct: DirectFile | null = null;
+  /** Only zeros follow. */
+  #usedBytes = BLOCK_BYTES;
+
+  private constructor(disk: Disk, path: string) {
+    this.#disk = disk;
+    this.#file = disk.open(path, "create");
+  }
+
+  /** Creates a file without rounds. Its name is not durable yet. @throws {HostError} */
+  static async create(
+    disk: Disk,
+    path: string,
+    salt: Uint8Array,
+  ): Promise<JournalFile> {
+    const created = new JournalFile(disk, path);
+    try {
+      const bytes = new Uint8Array(created.sizeBytes);
+      bytes.set(encodeHeader(salt));
+      await created.#write(bytes, 0);
+      await created.#tryDirect(path);
+      return created;
+    } catch (error) {
+      created.close();
+      throw error;
+    }
+  }
+
+  /** Some file systems accept the flag for direct I/O, and reject the writes. */
+  async #tryDirect(path: string): Promise<void> {
+    this.#direct = this.#disk.openDirect?.(path) ?? null;
+    try {
+      const zeros = allocateBlocks(this.#disk, BLOCK_BYTES);
+      await this.#direct?.write(zeros, BLOCK_BYTES);
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      this.#direct?.close();
+      this.#direct = null;
+    }
+  }
+
+  /** Durably writes a round. `position` advances at once. @throws {HostError} Never of a transient kind. */
+  append(blocks: Uint8Array): Promise<void> {
+    const { position } = this;
+    this.position += blocks.length;
+    this.#usedBytes = Math.max(this.#usedBytes, this.position);
+    this.sizeBytes = Math.max(this.sizeBytes, this.position);
+    return finalSync(() => this.#write(blocks, position));
+  }
+
+  /** Overwrites all rounds with zeros. @throws {HostError} Never of a transient kind. */
+  async erase(goesOn: () => boolean): Promise<void> {
+    await finalSync(() => this.#zero(BLOCK_BYTES, this.#usedBytes, goesOn));
+    this.#usedBytes = BLOCK_BYTES;
+    this.holdsSinceMs = null;
+  }
+
+  /** Nothing depends on the new space, so after a failure the file only keeps its size. */
+  async growTo(sizeBytes: number, goesOn: () => boolean): Promise<void> {
+    try {
+      await this.#zero(this.sizeBytes, sizeBytes, goesOn);
+      this.sizeBytes = Math.max(this.sizeBytes, sizeBytes);
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+    }
+  }
+
+  close(): void {
+    this.#direct?.close();
+    this.#file.close();
+  }
+
+  async #zero(from: number, to: number, goesOn: () => boolean): Promise<void> {
+    if (from >= to) return;
+    const zeros = allocateBlocks(this.#disk, Math.min(ZERO_BYTES, to - from));
+    for (let at = from; at < to && goesOn(); at += zeros.length) {
+      await this.#write(zeros.subarray(0, to - at), at);
+    }
+  }
+
+  #write(bytes: Uint8Array, position: number): Promise<void> {
+    if (this.#direct !== null) return this.#direct.write(bytes, position);
+    if (this.#file instanceof QueuedFile) {
+      this.#file.writeBehind(bytes, position);
+    } else this.#file.writeAt(bytes, position);
+    return finalSync(() => this.#file.sync());
+  }
+}

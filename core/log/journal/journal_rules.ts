@@ -1,0 +1,85 @@
+// Decides what waits for the disk, what goes into the journal, and when its files take turns
+// and grow. Pure.
+
+import { KIB, MIB } from "../../platform/base/units.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
+
+/** An append of this size is synced in its segment, which is as fast and writes half the bytes. */
+export const LARGE_BYTES = 64 * KIB;
+export const FIRST_FILE_BYTES = 128 * KIB;
+export const FILE_BYTES_MAX = 128 * MIB;
+/** Limits the memory of each of the two buffers. */
+const ROUND_BYTES_MAX = 8 * MIB;
+/** What nothing waits for is synced after this time, or once a round has this size. */
+export const DEFERRED_MS = 750;
+export const DEFERRED_BYTES_MAX = MIB;
+/** While a file holds records, the files take turns at least this often. */
+export const TURN_MS = 20_000;
+/** Under load, a file is not erased after each turn. With two more turns, this stays below a minute. */
+const ERASE_AFTER_MS = 10_000;
+/** The files grow if a turn was shorter than this. */
+const SHORT_TURN_MS = 5000;
+const GROWTH_FACTOR = 4;
+/** A file grows to no more than this share of the free space. */
+const FREE_SHARE = 1 / 32;
+
+/** When an append becomes durable: before its acknowledgement, within a second, or when the system decides. */
+export type Durability = "awaited" | "deferred" | "cached";
+
+/** @param skipsSync Whether the producer has asked for `acks=0` or `acks=1`. */
+export function durabilityOf(
+  topic: string,
+  config: Pick<TopicConfig, "flush.messages" | "write.caching">,
+  skipsSync: boolean,
+): Durability {
+  if (config["flush.messages"] === 1) return "awaited";
+  // A power cut must not keep the records of a transaction that its coordinator has forgotten.
+  if (config["write.caching"] && topic !== "__transaction_state") {
+    return "cached";
+  }
+  return skipsSync ? "deferred" : "awaited";
+}
+
+export interface FileUse {
+  readonly sizeBytes: number;
+  /** Where the next round starts. */
+  readonly position: number;
+}
+
+/** The largest round that may hold appends. The end of the file stays free for other entries, which cannot be rejected. */
+export function roundBytesMax({ sizeBytes, position }: FileUse): number {
+  const reservedBytes = Math.min(sizeBytes / 8, MIB);
+  return Math.min(ROUND_BYTES_MAX, sizeBytes - reservedBytes - position);
+}
+
+export function isNearlyFull(file: FileUse): boolean {
+  return roundBytesMax(file) < Math.min(file.sizeBytes / 4, ROUND_BYTES_MAX);
+}
+
+/** The size that a file should have for its next turn. */
+export function nextFileBytes(facts: {
+  readonly sizeBytes: number;
+  readonly otherSizeBytes: number;
+  /** How long it took to fill the file; `Infinity` if it was not full. */
+  readonly fillMs: number;
+  readonly freeBytes: number;
+}): number {
+  const { sizeBytes, otherSizeBytes, fillMs, freeBytes } = facts;
+  const wantedBytes = Math.min(
+    Math.max(
+      otherSizeBytes,
+      fillMs < SHORT_TURN_MS ? sizeBytes * GROWTH_FACTOR : sizeBytes,
+    ),
+    FILE_BYTES_MAX,
+  );
+  return mayUse(wantedBytes, freeBytes) ? wantedBytes : sizeBytes;
+}
+
+export function mayUse(fileBytes: number, freeBytes: number): boolean {
+  return fileBytes <= freeBytes * FREE_SHARE;
+}
+
+/** Whether to overwrite a file with zeros after its turn. @param heldMs The age of its oldest record. */
+export function mustErase(heldMs: number, wasFull: boolean): boolean {
+  return !wasFull || heldMs >= ERASE_AFTER_MS;
+}

@@ -1,0 +1,463 @@
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
+import {
+  openTestLogs,
+  readAll,
+  testBatch,
+  testTopicConfig,
+  TOPIC_ID,
+  valuesOf,
+} from "../../testing/fixtures/log_fixture.ts";
+import { type SimHost, simHost } from "../../testing/sim/host.ts";
+import type { LogDirs } from "../directories/log_dirs.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { encodeCheckedJson } from "../remote/checked_json.ts";
+import { repairDirectory } from "../verify/repair_directory.ts";
+import { verifyDirectory } from "../verify/verify_directory.ts";
+import { withDiskWriters } from "../writer/queued_disk.ts";
+import { BLOCK_BYTES, JOURNAL_FILES } from "./journal_format.ts";
+import { FILE_BYTES_MAX, LARGE_BYTES, nextFileBytes } from "./journal_rules.ts";
+
+const DIRECTORY = "/data/logs";
+const FILES = JOURNAL_FILES.map((name) => `${DIRECTORY}/${name}`);
+const SYNC_MS = 10;
+
+/** Three logs, each with the flushed record "first", beside a journal without entries. */
+class Scene {
+  readonly sim: SimHost;
+  readonly reports: string[] = [];
+  readonly #config;
+  dirs!: LogDirs;
+
+  constructor(config: Record<string, string | number> = {}) {
+    this.sim = simHost(1, { disk: { syncDelayMs: SYNC_MS } });
+    this.#config = testTopicConfig(config);
+  }
+
+  async begin(): Promise<void> {
+    await this.open();
+    for (const partition of [0, 1, 2]) {
+      const config = this.#config;
+      this.dirs.createLog({ topic: "t", partition, topicId: TOPIC_ID, config });
+      await this.append(partition, "first");
+    }
+    await this.wait(500);
+  }
+
+  async open(): Promise<void> {
+    this.dirs = await openTestLogs(
+      withDiskWriters(this.sim.host, [DIRECTORY]),
+      {
+        topicConfig: this.#config,
+        report: (line) => this.reports.push(line),
+      },
+    );
+  }
+
+  log(partition = 0): PartitionLog {
+    return this.dirs.log("t", partition)!;
+  }
+
+  async append(
+    partition: number,
+    value: string,
+    skipsSync = false,
+  ): Promise<void> {
+    await this.log(partition).append(testBatch([value]), {
+      leaderEpoch: 0,
+      nowMs: 2_000_000,
+      origin: "client",
+      skipsSync,
+    }).durable;
+  }
+
+  values(partition = 0): string[] {
+    return valuesOf(readAll(this.log(partition)));
+  }
+
+  wait(durationMs: number): Promise<void> {
+    return sleep(this.sim.host.clock, durationMs);
+  }
+
+  async durationOf(work: () => Promise<unknown>): Promise<number> {
+    const { clock } = this.sim.host;
+    const beganMs = clock.monotonicMs();
+    await work();
+    return Math.round(clock.monotonicMs() - beganMs);
+  }
+
+  /** The paths of the syncs from now on. */
+  watchSyncs(): string[] {
+    const paths: string[] = [];
+    this.sim.disk.failRandomly(1, "io", ({ action, path }) => {
+      if (action === "sync") paths.push(path);
+      return false;
+    });
+    return paths;
+  }
+
+  journalHolds(text: string): boolean {
+    return FILES.some((path) =>
+      new TextDecoder("latin1").decode(this.sim.disk.readFile(path))
+        .includes(text)
+    );
+  }
+
+  /** Runs the work after `begin`, and then cuts the power. */
+  async cutAfter(work: () => Promise<unknown>): Promise<void> {
+    await this.sim.run(() => this.begin().then(work));
+    this.sim.crash("power", "lost");
+    this.sim.restart();
+  }
+
+  run(work: () => unknown): Promise<void> {
+    return this.sim.run(async () => {
+      await this.open();
+      await work();
+      this.dirs.abandon();
+    });
+  }
+}
+
+Deno.test("one sync makes the appends of all partitions durable", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    const synced = scene.watchSyncs();
+    await Promise.all([0, 1, 2].map((each) => scene.append(each, "second")));
+    deepEqual(synced, [FILES[0]]);
+  });
+  await scene.run(() => {
+    for (const partition of [0, 1, 2]) {
+      deepEqual(scene.values(partition), ["first", "second"]);
+    }
+    deepEqual(scene.reports, [
+      `Replayed the journal of "${DIRECTORY}" into 3 segments`,
+    ]);
+  });
+});
+
+Deno.test("a large batch is synced in its segment, and a later append waits for that", async () => {
+  const scene = new Scene();
+  const large = "L".repeat(LARGE_BYTES);
+  await scene.cutAfter(async () => {
+    await scene.append(0, large, true);
+    await scene.append(0, "small");
+    ok(!scene.journalHolds("LLLL"));
+  });
+  await scene.run(() => deepEqual(scene.values(), ["first", large, "small"]));
+});
+
+for (const sizeBytes of [10, LARGE_BYTES]) {
+  Deno.test(`acks=1 does not wait for the disk, and is durable within a second (${sizeBytes} bytes)`, async () => {
+    const scene = new Scene();
+    const value = "v".repeat(sizeBytes);
+    await scene.cutAfter(async () => {
+      ok(await scene.durationOf(() => scene.append(0, value, true)) < SYNC_MS);
+      await scene.wait(1000);
+    });
+    await scene.run(() => deepEqual(scene.values(), ["first", value]));
+  });
+}
+
+Deno.test("write.caching syncs nothing, and flush.messages=1 overrides it", async () => {
+  const cached = new Scene({ "write.caching": "true" });
+  await cached.cutAfter(async () => {
+    const synced = cached.watchSyncs();
+    await cached.append(0, "second");
+    await cached.wait(2000);
+    deepEqual(synced, []);
+    equal(cached.sim.host.disk.stat(FILES[0]), null);
+  });
+  const flushed = new Scene({ "write.caching": "true", "flush.messages": 1 });
+  await flushed.cutAfter(async () => {
+    await flushed.append(0, "second", true);
+    ok(flushed.journalHolds("second"));
+  });
+  await flushed.run(() => deepEqual(flushed.values(), ["first", "second"]));
+});
+
+Deno.test("larger flush settings do not weaken the default", async () => {
+  const scene = new Scene({ "flush.messages": 1000, "flush.ms": 60_000 });
+  await scene.cutAfter(() => scene.append(0, "second"));
+  await scene.run(() => deepEqual(scene.values(), ["first", "second"]));
+});
+
+for (const appendCount of [1, 27, 60, 400]) {
+  Deno.test(`the journal holds no record after a minute (${appendCount} rounds)`, async () => {
+    const scene = new Scene();
+    await scene.cutAfter(async () => {
+      for (let i = 0; i < appendCount; i++) await scene.append(0, "secret");
+      ok(scene.journalHolds("secret"));
+      // Later rounds reuse the memory of the earlier ones.
+      for (let second = 0; second < 59; second++) {
+        await scene.append(1, "x");
+        await scene.wait(1000 - SYNC_MS);
+      }
+      ok(!scene.journalHolds("secret"));
+    });
+    await scene.run(() => equal(scene.log().logEndOffset, 1 + appendCount));
+  });
+}
+
+Deno.test("an idle journal is erased, and then writes nothing", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    await scene.append(0, "secret");
+    await scene.wait(59_000);
+    ok(!scene.journalHolds("secret"));
+    const synced = scene.watchSyncs();
+    await scene.wait(120_000);
+    deepEqual(synced.filter((path) => FILES.includes(path)), []);
+  });
+});
+
+Deno.test("the files grow under load, within their limit and a share of the free space", () => {
+  const facts = { otherSizeBytes: MIB, fillMs: 100, freeBytes: 1e12 };
+  equal(nextFileBytes({ ...facts, sizeBytes: MIB }), 4 * MIB);
+  equal(nextFileBytes({ ...facts, sizeBytes: FILE_BYTES_MAX }), FILE_BYTES_MAX);
+  equal(nextFileBytes({ ...facts, sizeBytes: MIB, fillMs: Infinity }), MIB);
+  equal(nextFileBytes({ ...facts, sizeBytes: MIB, freeBytes: 50 * MIB }), MIB);
+});
+
+Deno.test("a full disk does not stop the journal", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    const { disk } = scene.sim;
+    disk.capacityBytes = disk.usedBytes;
+    // These fit into the page that the segment has, and fill a file of the journal.
+    for (let i = 0; i < 40; i++) {
+      await scene.log().append(testBatch(["x"]), {
+        leaderEpoch: 0,
+        nowMs: 2_000_000,
+        origin: "coordinator",
+      }).durable;
+    }
+    ok(scene.log().isOnline);
+    disk.capacityBytes = Infinity;
+  });
+  await scene.run(() => equal(scene.log().logEndOffset, 41));
+});
+
+Deno.test("a failed write of the journal is final", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    const log = scene.log(1);
+    scene.sim.disk.failNthCall(
+      1,
+      "noSpace",
+      ({ action, path }) => action === "sync" && path === FILES[0],
+    );
+    await rejects(scene.append(0, "second"), /is offline/);
+    ok(!log.isOnline);
+  });
+});
+
+Deno.test("a sync that hangs stalls the directory until it ends", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    scene.sim.disk.syncDelayMs = 60_000;
+    const durable = scene.append(0, "second");
+    await scene.wait(50_000);
+    ok(scene.log().writer!.isStalled);
+    match(scene.reports[0], /is stalled: an fsync has waited/);
+    scene.sim.disk.syncDelayMs = SYNC_MS;
+    await durable;
+    ok(!scene.log().writer!.isStalled);
+  });
+});
+
+Deno.test("a log in the trash keeps what only the journal had", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    await scene.append(0, "second");
+    scene.dirs.retire("t", 0);
+    await scene.wait(100);
+  });
+  ok(
+    scene.sim.disk.paths().some((path) =>
+      /-stray\/0+\.log$/.test(path) &&
+      new TextDecoder().decode(scene.sim.disk.readFile(path)).includes("second")
+    ),
+  );
+});
+
+for (const [which, isCorrupt] of [[0, true], [1, false]] as const) {
+  Deno.test(`an invalid round ${isCorrupt ? "before a valid one is corruption" : "at the end is a torn write"}`, async () => {
+    const scene = new Scene();
+    await scene.cutAfter(async () => {
+      await scene.append(0, "second");
+      await scene.append(1, "second");
+    });
+    scene.sim.disk.flipBit(FILES[0], (1 + which) * BLOCK_BYTES + 100);
+    await scene.run(() => {
+      deepEqual(scene.values(1 - which), ["first", "second"]);
+      equal(scene.dirs.directories[0].hadCorruptJournal, isCorrupt);
+      equal(scene.log().integrity.isInDoubt, isCorrupt);
+    });
+  });
+}
+
+Deno.test("a replay does not trust a recovery point that is ahead of the log", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    for (const value of ["second", "third"]) await scene.append(0, value);
+    await scene.log().flush();
+    await scene.dirs.checkpoint("recoveryPoint");
+    scene.log().truncateFullyTo(0);
+    for (const value of "abc") await scene.append(0, value);
+  });
+  await scene.run(() => deepEqual(scene.values(), [..."abc"]));
+});
+
+Deno.test("no flush ends before the journal knows of a truncation", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    await scene.append(0, "truncated");
+    // The round of the truncation has to wait for this one.
+    scene.sim.disk.syncDelayMs = 500;
+    void scene.append(1, "slow");
+    await scene.wait(1);
+    scene.sim.disk.syncDelayMs = SYNC_MS;
+    await scene.log().truncate(1);
+    await scene.append(0, "new");
+  });
+  await scene.run(() => deepEqual(scene.values(), ["first", "new"]));
+});
+
+Deno.test("a replay does not leave truncated records behind a new one", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    await scene.append(0, "a");
+    scene.log().roll();
+    await scene.append(0, "b");
+    await scene.wait(59_000);
+    await scene.log().truncate(1);
+    await scene.append(0, "x");
+  });
+  await scene.run(() => deepEqual(scene.values(), ["first", "x"]));
+});
+
+Deno.test("a replay does not write into a compacted segment", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    const log = scene.dirs.createLog({
+      topic: "t",
+      partition: 3,
+      topicId: TOPIC_ID,
+      config: testTopicConfig({ "cleanup.policy": "compact" }),
+    });
+    for (const value of "abcd") {
+      const records = [{
+        timestampMs: 1,
+        key: encodeUtf8("k"),
+        value: encodeUtf8(value),
+      }];
+      const options = { leaderEpoch: 0, nowMs: 1, origin: "client" } as const;
+      await log.append(encodeBatch({ records }), options).durable;
+    }
+    log.advanceHighWatermark(4);
+    scene.dirs.cleaner.request(log);
+    await scene.wait(2000);
+    await log.flush();
+    await scene.sim.host.disk.syncDirectory(log.place.path);
+    deepEqual(scene.values(3), ["d"]);
+  });
+  await scene.run(() => {
+    deepEqual(scene.values(3), ["d"]);
+    equal(
+      scene.log(3).segments.first.sizeBytes,
+      scene.log(3).read(3, { maxBytes: MIB, minOneBatch: true, upToOffset: 4 })
+        .source.sizeBytes,
+    );
+  });
+});
+
+Deno.test("a flush that lacks descriptors is retried", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    scene.sim.disk.failRandomly(
+      1,
+      "tooManyFiles",
+      ({ action }) => action === "syncDirectory",
+    );
+    scene.log().roll();
+    const durable = scene.append(0, "second");
+    await scene.wait(500);
+    ok(scene.log().whenSynced() !== null);
+    scene.sim.disk.clearFaults();
+    await durable;
+  });
+  await scene.run(() => deepEqual(scene.values(), ["first", "second"]));
+});
+
+Deno.test("a leader epoch that a full disk cannot save delays neither an append nor the erasure", async () => {
+  const scene = new Scene();
+  const large = "L".repeat(LARGE_BYTES);
+  await scene.cutAfter(async () => {
+    await scene.append(0, "secret");
+    scene.sim.disk.failRandomly(
+      1,
+      "noSpace",
+      ({ action, path }) => action === "open" && path.includes("leader-epoch"),
+    );
+    await scene.log().append(testBatch([large]), {
+      leaderEpoch: 1,
+      nowMs: 1,
+      origin: "coordinator",
+    }).durable;
+    await scene.wait(59_000);
+    ok(!scene.journalHolds("secret"));
+    scene.sim.disk.clearFaults();
+  });
+  await scene.run(() => {
+    deepEqual(scene.values(), ["first", "secret", large]);
+    equal(scene.log().leaderEpochs.epochOf(2), 1);
+  });
+});
+
+const OTHER_BROKERS = {
+  "Apache Kafka": ["replication-offset-checkpoint", encodeUtf8("0\n0\n")],
+  "an earlier release": [
+    ".kq-manifest",
+    encodeCheckedJson({ logs: { "t-0": { topicId: TOPIC_ID } } }),
+  ],
+} as const;
+
+for (const [who, [name, bytes]] of Object.entries(OTHER_BROKERS)) {
+  Deno.test(`a journal is not replayed after ${who} has run`, async () => {
+    const scene = new Scene();
+    await scene.cutAfter(() => scene.append(0, "second"));
+    scene.sim.disk.writeFile(`${DIRECTORY}/${name}`, bytes);
+    await scene.run(() => {
+      deepEqual(scene.values(), ["first"]);
+      match(scene.reports[0], /is discarded/);
+    });
+  });
+
+  Deno.test(`a journal is replayed if ${who} ran only before it`, async () => {
+    const scene = new Scene();
+    scene.sim.host.disk.makeDirectory(DIRECTORY);
+    await scene.sim.run(() => scene.sim.host.disk.syncDirectory("/data"));
+    scene.sim.disk.writeFile(`${DIRECTORY}/${name}`, bytes);
+    await scene.cutAfter(() => scene.append(0, "second"));
+    await scene.run(() => deepEqual(scene.values(), ["first", "second"]));
+  });
+}
+
+Deno.test("verification finds what only the journal has, and a repair replays it", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(() => scene.append(1, "second"));
+  const { disk } = scene.sim.host;
+  const inJournal = () =>
+    verifyDirectory(disk, DIRECTORY).findings
+      .filter(({ text }) => text.includes("journal")).map(({ path }) => path);
+  deepEqual(inJournal(), [`${DIRECTORY}/t-1`]);
+  await scene.sim.run(() =>
+    repairDirectory(disk, DIRECTORY, { truncateTail: true, report: () => {} })
+  );
+  deepEqual(inJournal(), []);
+  await scene.run(() => deepEqual(scene.values(1), ["first", "second"]));
+});

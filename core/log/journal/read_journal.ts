@@ -1,0 +1,261 @@
+// Reads the journal that a crash has left, and finds what belongs in the segments. It changes
+// nothing, and holds only a part of the journal in memory.
+
+import { decodeLatin1 } from "../../platform/base/bytes.ts";
+import { MIB } from "../../platform/base/units.ts";
+import { type Disk, type File, HostError } from "../../platform/host/host.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
+import { CorruptFileError } from "../corrupt_file_error.ts";
+import { isRenewed } from "../directories/recreated_logs.ts";
+import { parsePartitionName } from "../partition_files.ts";
+import {
+  parsePartitionMetadata,
+  PARTITION_METADATA,
+} from "../partition_metadata.ts";
+import { LOG_SUFFIX, offsetName } from "../segment/segment_names.ts";
+import {
+  BLOCK_BYTES,
+  decodeEntries,
+  decodeHeader,
+  decodeLabel,
+  decodeRoundHeader,
+  type Entry,
+  EntryKind,
+  isIntact,
+  JOURNAL_FILES,
+  JOURNAL_VERSION,
+  paddedBytes,
+  type RoundHeader,
+} from "./journal_format.ts";
+import { keptBytes, type Limit, liveRounds } from "./replay_plan.ts";
+
+const CHUNK_BYTES = 4 * MIB;
+/** Appends are merged within this much of the journal, so that a replay needs few writes. */
+const STEP_BYTES = 16 * MIB;
+
+/** Adjacent appends to one segment. */
+export interface SegmentRange {
+  /** `topic-partition`. */
+  readonly name: string;
+  /** Of the `.log`. */
+  readonly path: string;
+  readonly position: number;
+  readonly parts: Uint8Array[];
+  sizeBytes: number;
+}
+
+interface FoundRound extends RoundHeader {
+  readonly file: ChunkedFile;
+  readonly position: number;
+}
+
+/** What is known of the log with one label. */
+interface Target {
+  readonly name: string;
+  readonly limits: readonly Limit[];
+  /** False if the folder holds another log, or none. */
+  readonly isFound: boolean;
+  last: { readonly baseOffset: number; readonly range: SegmentRange } | null;
+}
+
+export class JournalReader {
+  /** False if rounds were lost that had been written completely. */
+  readonly isComplete: boolean;
+  readonly #disk: Disk;
+  readonly #directory: string;
+  readonly #files: ChunkedFile[] = [];
+  readonly #rounds: readonly FoundRound[];
+
+  /** Both files must exist. @throws {HostError} `unsupported` for a later version's journal. */
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+    try {
+      for (const name of JOURNAL_FILES) {
+        this.#files.push(
+          new ChunkedFile(disk.open(`${directory}/${name}`, "read")),
+        );
+      }
+      const salt = this.#readSalt();
+      const live = liveRounds(
+        salt === null ? [] : this.#files.flatMap((f) => intactRounds(f, salt)),
+      );
+      this.#rounds = live.rounds;
+      this.isComplete = live.isComplete;
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  /** Each log's ranges come in the order of their appends. */
+  *ranges(): Generator<SegmentRange> {
+    const limits = this.#readLimits();
+    const targets = new Map<string, Target>();
+    let ranges: SegmentRange[] = [];
+    let stepBytes = 0;
+    let number = 0;
+    for (const round of this.#rounds) {
+      for (const entry of entriesOf(round)) {
+        number++;
+        if (entry.kind !== EntryKind.APPEND) continue;
+        const key = decodeLatin1(entry.label);
+        let target = targets.get(key);
+        if (target === undefined) {
+          const { name, topicId } = decodeLabel(entry.label);
+          target = {
+            name,
+            isFound: this.#holdsLog(name, topicId),
+            limits: limits.get(name) ?? [],
+            last: null,
+          };
+          targets.set(key, target);
+        }
+        if (!target.isFound) continue;
+        const sizeBytes = keptBytes(entry, number, target.limits);
+        if (sizeBytes === 0) continue;
+        const range = this.#rangeFor(target, entry, ranges);
+        range.parts.push(entry.batches.subarray(0, sizeBytes));
+        range.sizeBytes += sizeBytes;
+      }
+      stepBytes += paddedBytes(round.sizeBytes);
+      if (stepBytes < STEP_BYTES) continue;
+      yield* ranges;
+      ranges = [];
+      stepBytes = 0;
+      for (const target of targets.values()) target.last = null;
+    }
+    yield* ranges;
+  }
+
+  close(): void {
+    for (const file of this.#files) file.close();
+  }
+
+  /** The range that an append continues, or a new one in `ranges`. */
+  #rangeFor(
+    target: Target,
+    { baseOffset, position }: Entry,
+    ranges: SegmentRange[],
+  ): SegmentRange {
+    const { name, last } = target;
+    if (
+      last?.baseOffset === baseOffset &&
+      last.range.position + last.range.sizeBytes === position
+    ) return last.range;
+    const file = offsetName(baseOffset) + LOG_SUFFIX;
+    const path = `${this.#directory}/${name}/${file}`;
+    const range: SegmentRange = {
+      name,
+      path,
+      position,
+      parts: [],
+      sizeBytes: 0,
+    };
+    target.last = { baseOffset, range };
+    ranges.push(range);
+    return range;
+  }
+
+  /** `null` if the crash came while the files were created. One intact header is enough. */
+  #readSalt(): Uint8Array | null {
+    const header = this.#files
+      .map((file) => decodeHeader(file.bytesAt(0, BLOCK_BYTES)))
+      .find((each) => each !== null);
+    if (header === undefined) return null;
+    if (header.version === JOURNAL_VERSION) return header.salt;
+    throw new HostError(
+      "unsupported",
+      `Cannot replay the journal of "${this.#directory}": its format version ${header.version} is of a later release; ` +
+        "start that release, and shut it down cleanly",
+    );
+  }
+
+  /** By the name of the log. */
+  #readLimits(): Map<string, Limit[]> {
+    const limits = new Map<string, Limit[]>();
+    let number = 0;
+    for (const round of this.#rounds) {
+      for (const { kind, label, baseOffset, position } of entriesOf(round)) {
+        number++;
+        if (kind === EntryKind.APPEND) continue;
+        const { name } = decodeLabel(label);
+        if (!limits.has(name)) limits.set(name, []);
+        limits.get(name)!.push({ kind, baseOffset, position, number });
+      }
+    }
+    return limits;
+  }
+
+  /** A log gets entries only after its folder and its topic id are durable, and it is no longer `renewed`. */
+  #holdsLog(name: string, topicId: string | null): boolean {
+    const folder = `${this.#directory}/${name}`;
+    if (parsePartitionName(name) === null) return false;
+    if (isRenewed(this.#disk, folder)) return false;
+    if (topicId === null) return true;
+    const path = `${folder}/${PARTITION_METADATA}`;
+    const bytes = readWhole(this.#disk, path);
+    try {
+      return bytes !== null && parsePartitionMetadata(path, bytes) === topicId;
+    } catch (error) {
+      if (error instanceof CorruptFileError) return false;
+      throw error;
+    }
+  }
+}
+
+/** Searches the whole file, because intact rounds may follow a corrupt one. */
+function intactRounds(file: ChunkedFile, salt: Uint8Array): FoundRound[] {
+  const rounds: FoundRound[] = [];
+  for (let position = BLOCK_BYTES; position < file.sizeBytes;) {
+    const header = decodeRoundHeader(file.bytesAt(position, BLOCK_BYTES), salt);
+    const isRound = header !== null &&
+      position + header.sizeBytes <= file.sizeBytes &&
+      isIntact(file.bytesAt(position, header.sizeBytes));
+    if (isRound) rounds.push({ ...header, file, position });
+    position += isRound ? paddedBytes(header.sizeBytes) : BLOCK_BYTES;
+  }
+  return rounds;
+}
+
+function entriesOf({ file, position, sizeBytes }: FoundRound): Entry[] {
+  return decodeEntries(file.bytesAt(position, sizeBytes));
+}
+
+/** Reads a file from front to back in large pieces. What it has returned stays valid. */
+class ChunkedFile {
+  readonly #file: File;
+  #sizeBytes: number | null = null;
+  #chunk = new Uint8Array(0);
+  #position = 0;
+
+  constructor(file: File) {
+    this.#file = file;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes ??= this.#file.size();
+  }
+
+  /** Fewer bytes at the end of the file. */
+  bytesAt(position: number, sizeBytes: number): Uint8Array {
+    const end = Math.min(position + sizeBytes, this.sizeBytes);
+    if (
+      position < this.#position || end > this.#position + this.#chunk.length
+    ) {
+      this.#chunk = new Uint8Array(
+        Math.min(Math.max(sizeBytes, CHUNK_BYTES), this.sizeBytes - position),
+      );
+      this.#position = position;
+      this.#file.readAt(this.#chunk, position);
+    }
+    return this.#chunk.subarray(
+      position - this.#position,
+      end - this.#position,
+    );
+  }
+
+  close(): void {
+    this.#file.close();
+  }
+}
