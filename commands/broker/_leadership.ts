@@ -174,7 +174,7 @@ function requireMaintenance({ unsupported }: Mark): void {
   if (unsupported.length === 0) return;
   throw new ExitError(
     ExitCode.FAILED,
-    `--maintenance needs kq 0.12.0 or later on all brokers, and is not supported by ${
+    `--maintenance needs kq on all brokers, and is not supported by ${
       brokerList(unsupported)
     }: demote without this flag; nothing was changed`,
   );

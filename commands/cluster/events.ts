@@ -131,7 +131,7 @@ export default command({
         throw errors.values().find((error) => !isUnsupported(error)) ??
           new ExitError(
             ExitCode.FAILED,
-            "this cluster keeps no events, because its brokers run Apache Kafka, or kq 0.13 or earlier; see the brokers' logs",
+            "this cluster keeps no events, because its brokers run Apache Kafka; see the brokers' logs",
           );
       }
       for (const gap of gaps.values()) {

@@ -67,7 +67,7 @@ Deno.test("restart checks respect min.insync.replicas without DescribeConfigs on
     );
     match(
       await kq(3, "cluster restart-order -o json"),
-      /"acks=all rejected by bulk:0"/,
+      /"acks=all writes fail for bulk:0 /,
     );
     match(await kq(0, "cluster health"), /survives 0 more node failures/);
     await kq(5, "wait cluster --strict --for 3s");

@@ -219,11 +219,7 @@ export type Surveyed = FlowStatus & { readonly clients: FlowClients };
 export async function withSurveys<T>(
   context: CommandContext,
   flows: readonly Flow[],
-  flags: FlagValues<typeof statusFlags> & {
-    readonly isUrgent?: boolean;
-    /** Whether a state topic that ACLs hide is only a warning, so that a monitor's exit code stays. */
-    readonly allowsHiddenState?: boolean;
-  },
+  flags: FlagValues<typeof statusFlags> & { readonly isUrgent?: boolean },
   use: (surveys: Surveyed[]) => Promise<T>,
 ): Promise<T> {
   const allClients = flows.map((flow) =>
@@ -241,9 +237,7 @@ export async function withSurveys<T>(
     for (const each of surveys) {
       await checkVisible(context, each, flags.topic);
       const unknown = await hiddenStateTopic(each.clients, each.topics);
-      if (unknown === null) continue;
-      if (flags.allowsHiddenState) context.note(`warning: ${unknown}`);
-      else reportHidden(context, unknown);
+      if (unknown !== null) reportHidden(context, unknown);
     }
     checkNamed(flags.topic, surveys.flatMap(({ topics }) => topics));
     return await use(surveys);

@@ -23,5 +23,5 @@ Deno.test("a hidden state topic makes a check incomplete, and the other topics a
     const { stderr, rows } = await world.mirror("check -t t -t own", 1);
     match(stderr, UNKNOWN);
     deepEqual(rows.map(({ topic }) => topic), ["own", "t"]);
-    match((await world.mirror("status -t t -t own")).stderr, UNKNOWN);
+    match((await world.mirror("status", 1)).stderr, UNKNOWN);
   }));

@@ -76,7 +76,7 @@ export default command({
     withSurveys(
       context,
       flowsOf(context, flags, args[0]),
-      { ...flags, allowsHiddenState: true },
+      flags,
       async (surveys) => {
         const rows = (await Promise.all(surveys.map((each) =>
           rowsOf(context, each)

@@ -264,17 +264,14 @@ function detailOf(row: Message, encoded: readonly Side[] = []) {
   );
 }
 
-/** Saves the lines as `kq consume` printed them, without the field of `--mark-decoded`, which older releases cannot load. */
+/** Saves the lines as `kq consume` printed them. */
 function save(name: string, lines: readonly string[]): void {
   const anchor = document.createElement("a");
   anchor.download = name;
   anchor.href = URL.createObjectURL(
-    new Blob(
-      lines.map((line) => `${line.replace(/,"decoded":\[[^[]*\]\}$/, "}")}\n`),
-      {
-        type: "application/x-ndjson",
-      },
-    ),
+    new Blob(lines.map((line) => `${line}\n`), {
+      type: "application/x-ndjson",
+    }),
   );
   anchor.click();
   setTimeout(() => URL.revokeObjectURL(anchor.href), 10_000);

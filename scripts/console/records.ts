@@ -104,7 +104,9 @@ async function recordWithoutItsSchema(tab: Tab, shop: Shop): Promise<void> {
   await tab.picture("messages-undecoded");
   equal(
     await tab.download("Export decoded ndjson"),
-    await shop.kq("consume invoices --until-end --decode auto -o ndjson"),
+    await shop.kq(
+      "consume invoices --until-end --decode auto --mark-decoded -o ndjson",
+    ),
   );
 }
 

@@ -1,21 +1,13 @@
 // A Java word count in a streams group keeps exact counts while its broker is replaced:
-// Apache Kafka by kq and back, with the application running, and then kq by 0.12.0 and
-// back, with the classic protocol in between.
-//
-//   scripts/deno run -A scripts/kills/streams_group_swaps.ts [EXECUTABLE_OF_0.12.0]
+// Apache Kafka by kq and back, with the application running.
 //
 // Needs Java 17 and Maven. Exits with 1 if a check fails, and keeps the files.
 //
 // usage: scripts/deno run -A scripts/kills/streams_group_swaps.ts
 
-import { deepEqual, equal, match } from "node:assert/strict";
-import { waitUntil } from "../../core/testing/wait_until.ts";
+import { deepEqual, equal } from "node:assert/strict";
 import { KraftCluster, runKq } from "../harness/brokers/kraft_cluster.ts";
-import { releasedCommand } from "./released_command.ts";
 import { JavaWordCount } from "./streams/java_word_count.ts";
-
-/** 0.12.0, the last release without streams groups. */
-const OLD_RELEASE = "1d9af019";
 
 const work = await Deno.makeTempDir({ prefix: "kq-streams-group-swaps-" });
 
@@ -60,34 +52,6 @@ async function swapWithKafka(
   await count.catchUp("on kq again");
 }
 
-async function swapWithOldRelease(
-  cluster: KraftCluster,
-  count: JavaWordCount,
-): Promise<void> {
-  const old = Deno.args[0] ?? await releasedCommand(OLD_RELEASE, work);
-  // Its members stay in the log.
-  await count.stopInstance(1, "SIGKILL");
-  await cluster.stop();
-  await cluster.startKq(cluster.nodes, old);
-  deepEqual(await groupOf(count), { type: "classic", memberIds: [] });
-  const rejected = count.startInstance(1);
-  await waitUntil(() => rejected.hasEnded, "the application to fail", {
-    timeoutMs: 120_000,
-  });
-  match(
-    Deno.readTextFileSync(`${work}/instance-1.log`),
-    /UnsupportedVersionException/,
-  );
-  count.startInstance(1, "classic");
-  await count.catchUp("on 0.12.0, with the classic protocol");
-  await count.stopInstance(1, "SIGTERM");
-  await cluster.stop();
-  await cluster.startKq();
-  count.startInstance(1);
-  await count.catchUp("upgraded, with the streams protocol");
-  equal((await groupOf(count)).type, "streams");
-}
-
 {
   await using cluster = await KraftCluster.start({ directory: work });
   const clientFile = `${work}/client.properties`;
@@ -98,7 +62,6 @@ async function swapWithOldRelease(
   await using count = await JavaWordCount.start(work, clientFile);
   count.startInstance(1);
   await swapWithKafka(cluster, count);
-  await swapWithOldRelease(cluster, count);
   console.log(`${await count.finish()} words counted exactly once`);
 }
 await Deno.remove(work, { recursive: true });

@@ -20,4 +20,5 @@ export type Break = readonly [entry: string, ...allowed: (string | RegExp)[]];
 // deno-fmt-ignore
 export const BREAKS: readonly Break[] = [
   ["imports from `core/`", "interface: import core/"],
+  ["a call of `GET /config/SUBJECT`", "data: GET /config/extra is gone"],
 ];

@@ -8,7 +8,7 @@ import { kraftSettings } from "../../platform/config/broker/kraft_settings.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { UpdateFeaturesRequest } from "../../platform/wire/kafka/messages/update_features.ts";
 import type { Failure } from "./error_response.ts";
-import { STREAMS_FEATURE } from "../../replication/metadata/limited_brokers.ts";
+import { STREAMS_FEATURE } from "../../replication/metadata/cluster_image.ts";
 
 interface Feature {
   readonly name: string;

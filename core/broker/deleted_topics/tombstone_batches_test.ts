@@ -2,11 +2,7 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
-import {
-  decodeUtf8Lossy,
-  encodeBase64Url,
-  encodeUtf8,
-} from "../../platform/base/bytes.ts";
+import { decodeUtf8Lossy, encodeBase64Url } from "../../platform/base/bytes.ts";
 import { DAY_MS, MINUTE_MS } from "../../platform/base/units.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { type Host, sleep } from "../../platform/host/host.ts";
@@ -28,7 +24,6 @@ import {
   tombstonePath,
   TOMBSTONES,
 } from "../../replication/metadata/tombstones.ts";
-import { brokerPath } from "../../replication/metadata/znode_layout.ts";
 import {
   batchOf,
   produceOne,
@@ -110,40 +105,6 @@ Deno.test("Expired tombstones move into batches, survive a restart, and are remo
     await broker.stop();
   });
 });
-
-Deno.test("No batch is written while a broker may run an earlier release", () =>
-  withBrokers(2, async (world) => {
-    const { host } = world.zk;
-    const znodes = await brokerZnodes(
-      host,
-      world.broker(1).broker.config,
-      () => {},
-    );
-    const assertNoBatch = async () => {
-      await sleep(host.clock, 5000);
-      equal((await countZnodes(znodes)).batches, 0);
-    };
-    await world.createTopic("t", [2]);
-    const registration = JSON.parse(
-      decodeUtf8Lossy((await znodes.get(brokerPath(2))).data),
-    );
-    await world.broker(2).stop();
-    await plant(host, znodes, BATCH_SIZE, 2 * DAY_MS);
-    await assertNoBatch();
-
-    delete registration.kq_tombstone_version;
-    await createIfMissing(
-      znodes,
-      brokerPath(2),
-      encodeUtf8(JSON.stringify(registration)),
-    );
-    await assertNoBatch();
-
-    await znodes.delete(brokerPath(2), -1);
-    await world.start(2);
-    await until(host, async () => (await countZnodes(znodes)).batches === 1);
-    await znodes.close();
-  }));
 
 for (const absence of ["stopped", "paused"] as const) {
   Deno.test(`A broker that was ${absence} deletes a log whose tombstone is in a batch`, () =>

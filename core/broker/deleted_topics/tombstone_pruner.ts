@@ -12,7 +12,6 @@ import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { createIfMissing } from "../../replication/controller/metadata_recovery/history.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import {
-  BATCH_VERSION,
   encodeBatch,
   type TombstoneBatch,
 } from "../../replication/metadata/tombstone_batches.ts";
@@ -63,7 +62,7 @@ export class TombstonePruner {
   }
 
   async prune(): Promise<void> {
-    const { host, znodes, cache, index, image } = this.#options;
+    const { host, znodes, cache, index } = this.#options;
     this.#nextMs = Infinity;
     const turn = new JobTurn(host.clock);
     const tombstones = index.unbatched();
@@ -84,8 +83,6 @@ export class TombstonePruner {
       if (turn.isOver()) await turn.next();
     }
     await this.#removeBatches();
-    if (batchable.length < BATCH_SIZE && deletes.length === 0) return;
-    if (!allReadBatches(image())) return;
     while (deletes.length > 0) {
       await unlessChanged(() => znodes.multi(deletes.splice(-BATCH_SIZE)));
     }
@@ -154,18 +151,6 @@ export class TombstonePruner {
       newerCount += batch.topicIds.length;
     }
   }
-}
-
-/**
- * A broker of an earlier release would miss the proofs in a batch. An offline broker may run
- * one, so every broker that holds a replica has to be online.
- */
-function allReadBatches({ brokers, topics }: ClusterImage): boolean {
-  return brokers.values().every(({ isKq, tombstoneVersion = 1 }) =>
-    !isKq || tombstoneVersion >= BATCH_VERSION
-  ) &&
-    topics.values().flatMap(({ partitions }) => partitions)
-      .every(({ replicas }) => replicas.every((id) => brokers.has(id)));
 }
 
 /** Ignores a conflict: the next run sees what has changed. */

@@ -30,14 +30,14 @@ import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
   const ranges = (
     softwareName: string,
-    { isMixed, supportsStreamsGroups }: ClusterMembership,
+    { isMixed }: ClusterMembership,
   ) =>
     apiRanges(
       // Share consumers and Kafka Streams check the APIs, not the feature.
       served().filter(({ key }) =>
-        key === apiKeys.StreamsGroupHeartbeat
-          ? supportsStreamsGroups
-          : !isMixed || !shareApis.some((api) => api.key === key)
+        !isMixed ||
+        key !== apiKeys.StreamsGroupHeartbeat &&
+          !shareApis.some((api) => api.key === key)
       ),
       softwareName,
     );
@@ -65,7 +65,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
           : featureFields(
             broker.config,
             apiVersion,
-            cluster.supportsStreamsGroups,
+            !cluster.isMixed,
           ),
       };
     },

@@ -3,6 +3,7 @@
 import type { Durations } from "../../ensemble/durations.ts";
 import { roleOf } from "../../ensemble/server/server_view.ts";
 import { MINUTE_MS } from "../../platform/base/units.ts";
+import { VERSION } from "../../platform/base/version.ts";
 import { controllerSettingsOf } from "../../platform/config/broker/controller_settings.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { OpenQuorumChannelResponse } from "../../platform/wire/kafka/messages/open_quorum_channel.ts";
@@ -29,6 +30,7 @@ export function describeController(
       net.self !== null && controller.listeners.hasAdvertisedHost()
         ? net.self.host
         : "",
+    release: VERSION,
     minIsr: context.config["min.insync.replicas"],
     settings: controllerSettingsOf(context.config),
     fsyncMs: view

@@ -18,6 +18,7 @@ import { KraftController } from "./kraft_controller.ts";
 import { controllerSecurity } from "./controller_security.ts";
 import { readFormattedStorage, rejectKafkaMetadata } from "./format.ts";
 import type { NodeContext } from "./node_context.ts";
+import { rejectOldControllers } from "./old_controllers.ts";
 import { QuorumClient } from "./quorum_client.ts";
 import { QuorumNet } from "./quorum_net.ts";
 import { isRecoveryDue } from "./bootstrap.ts";
@@ -38,6 +39,7 @@ export class KraftNode {
   /** `null` on a node without the controller role. */
   readonly controller: KraftController | null;
   readonly #context: NodeContext;
+  readonly #net: QuorumNet;
   #started: Promise<void> | null = null;
 
   private constructor(
@@ -48,6 +50,7 @@ export class KraftNode {
   ) {
     const { host, config, settings } = context;
     this.#context = context;
+    this.#net = net;
     const controller = this.controller = settings.isController
       ? new KraftController(
         context,
@@ -151,6 +154,7 @@ export class KraftNode {
     started.catch((error) => controller?.fail(error));
     const znodes = await this.quorum.connect(logger);
     try {
+      await rejectOldControllers(this.#context.host, this.#net);
       await this.#context.adoption?.join(znodes);
       await this.#awaitRecovery(znodes);
     } catch (error) {
@@ -183,6 +187,7 @@ export class KraftNode {
     const { controller } = this;
     if (controller === null) return;
     await controller.start(program);
+    await rejectOldControllers(this.#context.host, this.#net);
     const { nodeId, staticVoters } = this.#context.settings;
     if (staticVoters !== null) return;
     rejoinAfterRemoval(controller, this.quorum);

@@ -65,6 +65,8 @@ export class QuorumNet implements Net {
   originMs: () => number = () => 0;
   /** Why the last channel to a controller could not be opened, by its address. */
   readonly problems = new Map<string, HostError>();
+  /** The controllers that have responded without their release, by id. */
+  readonly withoutRelease = new Map<number, Voter>();
   readonly #context: NodeContext;
   readonly #security: LinkSecurity;
   readonly #acceptors = new Map<number, (io: Connection) => void>();
@@ -266,7 +268,11 @@ export class QuorumNet implements Net {
         originMs: this.originMs(),
         ...request,
       });
-      if (controller.errorCode === 0) return { io: connection.io, controller };
+      if (controller.errorCode === 0) {
+        const { nodeId: id, release } = controller;
+        if (release === "") this.withoutRelease.set(id, { ...target, id });
+        return { io: connection.io, controller };
+      }
       const { errorName, message } = KafkaError.ofCode(
         controller.errorCode,
         controller.errorMessage,

@@ -80,7 +80,7 @@ export class Relay {
     }
     throw new KafkaError(
       "BROKER_NOT_AVAILABLE",
-      "The controller needs a running broker of kq 0.12.0 or later for this request, and found none; start or upgrade a broker.",
+      "The controller needs a running broker of kq for this request, and found none; start a broker.",
     );
   }
 

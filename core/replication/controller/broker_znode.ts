@@ -1,14 +1,18 @@
 // The znode that registers this broker in its cluster.
 
 import { BATCH_VERSION } from "../metadata/tombstone_batches.ts";
+import { VERSION } from "../../platform/base/version.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import type { ClusterOptions } from "./cluster.ts";
-import type { BrokerEndpoint, BrokerStart } from "../metadata/cluster_image.ts";
+import {
+  type BrokerEndpoint,
+  type BrokerStart,
+  STREAMS_FEATURE,
+} from "../metadata/cluster_image.ts";
 import { registerBroker } from "../metadata/registration.ts";
 import { brokerPath, encodeBroker } from "../metadata/znode_layout.ts";
 import type { ZnodeOperation } from "../../platform/coordination/znode_client.ts";
 import { prepareStart, type StorageReport } from "../metadata/broker_start.ts";
-import { STREAMS_FEATURE } from "../metadata/limited_brokers.ts";
 
 const REGISTRATION_TIMEOUT_MS = 30_000;
 
@@ -105,6 +109,7 @@ export class BrokerZnode {
       jmxPort,
       directories,
       isKq: true,
+      release: VERSION,
       recordsStop: true,
       tombstoneVersion: BATCH_VERSION,
       start: this.#start,

@@ -203,8 +203,6 @@ export interface ClusterMembership {
   readonly isController: boolean;
   /** Whether Apache Kafka brokers are registered, or may return to their replicas. */
   readonly isMixed: boolean;
-  /** Whether every broker can coordinate streams groups, including those that may return. */
-  readonly supportsStreamsGroups: boolean;
   /** Whether this broker is currently not a member, and must not lead any partition. */
   readonly isFenced: boolean;
   /** Whether the session may have expired unnoticed, so that other brokers may have taken over. */

@@ -29,8 +29,8 @@ export interface BrokerImage {
   readonly isKq?: boolean;
   /** Whether it records its shutdown; see `broker_stop.ts`. */
   readonly recordsStop?: boolean;
-  /** The latest version of tombstones that it reads; missing for Apache Kafka and older kq. */
-  readonly tombstoneVersion?: number;
+  /** Its release of kq; missing for Apache Kafka, and up to kq 1.0.0. */
+  readonly release?: string;
   /** Missing if the broker does not report it: Apache Kafka and older kq. */
   readonly start?: BrokerStart;
   /** Missing for Apache Kafka and older kq. */
@@ -38,6 +38,9 @@ export interface BrokerImage {
   /** Supported features by name, as registered. */
   readonly features: Readonly<Record<string, FeatureRange>>;
 }
+
+/** The feature that a broker registers if it coordinates streams groups. */
+export const STREAMS_FEATURE = "streams.version";
 
 /** A broker that is live, or offline but still registered in a KRaft-style cluster. */
 export type RegisteredBroker = Omit<BrokerImage, "epoch">;

@@ -115,7 +115,9 @@ export interface BrokerRegistration {
   /** Whether it runs kq; other brokers ignore this field. */
   readonly isKq?: boolean;
   readonly recordsStop?: boolean;
+  /** kq 1.0.0 writes batches of tombstones only if all brokers register this. */
   readonly tombstoneVersion?: number;
+  readonly release?: string;
   readonly start?: BrokerStart;
   readonly directories?: BrokerDirectories;
   readonly jmxPort?: number;
@@ -144,6 +146,7 @@ export function encodeBroker(
     version: 5,
     timestamp: String(timestampMs),
     ...(registration.isKq === true ? { kq: 1 } : {}),
+    ...(registration.release && { kq_release: registration.release }),
     ...(registration.recordsStop && { kq_stop: 1 }),
     ...(registration.tombstoneVersion &&
       { kq_tombstone_version: registration.tombstoneVersion }),
@@ -184,8 +187,7 @@ export function parseBroker(
     features: Object.fromEntries(features),
     ...(json.kq === undefined ? {} : { isKq: true }),
     ...(json.kq_stop !== undefined && { recordsStop: true }),
-    ...(typeof json.kq_tombstone_version === "number" &&
-      { tombstoneVersion: json.kq_tombstone_version }),
+    ...(typeof json.kq_release === "string" && { release: json.kq_release }),
     ...(json.kq_start === undefined
       ? {}
       : { start: parseStart(json.kq_start) }),

@@ -93,7 +93,7 @@ async function stalledGroups(cluster: ExaminedCluster): Promise<Findings> {
   const unobserved = new NotAvailableError(
     isSupported
       ? `groups that their coordinator has no memory left to observe: ${missingCount}; that budget grows with the broker's memory limit`
-      : "only kq brokers after 0.14 observe groups",
+      : "only kq brokers observe groups",
   );
   return [
     ...findings,

@@ -69,7 +69,7 @@ async function ofEvents(
     ) => ({ note })),
     ...errors.values().map((error) =>
       isUnsupported(error)
-        ? new NotAvailableError("only kq brokers after 0.13 keep events")
+        ? new NotAvailableError("only kq brokers keep events")
         : error
     ),
   ];

@@ -23,7 +23,7 @@ async function manyProducerIds(
   const total = beans?.find(({ keys }) => keys.type === "ProducerIds");
   const topic = beans?.find((bean) => bean !== total);
   if (total === undefined) {
-    throw new NotAvailableError("only kq brokers from 0.11 on report this");
+    throw new NotAvailableError("only kq brokers report this");
   }
   const { Kept, Limit } = total.attributes;
   const topicCount = Number(topic?.attributes.Kept ?? 0);

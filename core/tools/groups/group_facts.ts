@@ -86,12 +86,9 @@ export async function observedFacts(
             })),
           });
         }
-        // A broker before 1.0 does not name them, but it observes each stable group that fits.
-        const rejectedIds = response.rejectedGroupIds ??
-          own.flatMap(({ group, state }) =>
-            state === "Stable" && !found.has(group) ? group : []
-          );
-        for (const group of rejectedIds) rejected.add(group);
+        for (const group of response.rejectedGroupIds ?? []) {
+          rejected.add(group);
+        }
       } catch (error) {
         if (isUnsupported(error)) isSupported = false;
         else errors.set(id, asError(error));

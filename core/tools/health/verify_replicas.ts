@@ -83,7 +83,7 @@ export async function verifyReplicas(
       })`
     ),
     ...skippedReplicas.map((id) =>
-      `broker ${id} is Apache Kafka or an older kq, and cannot be compared`
+      `broker ${id} is Apache Kafka, and cannot be compared`
     ),
     ...replicas.filter((id) => !isr.includes(id)).map((id) =>
       `broker ${id} is not in sync, and was not compared`

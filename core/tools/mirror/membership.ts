@@ -14,8 +14,7 @@ const SELECTION_SUFFIX = /-selection-([0-9a-f]+)$/;
 
 export interface Member {
   readonly id: string;
-  /** `null` for releases up to 0.10.0, which are assumed to select everything. */
-  readonly selection: string | null;
+  readonly selection: string;
   /** Empty during a rebalance. */
   readonly shards: readonly number[];
 }
@@ -46,7 +45,7 @@ export async function readMembers(
   if (hasName(error, "GROUP_ID_NOT_FOUND")) return [];
   return value?.members.map(({ memberId, clientId, partitions }) => ({
     id: memberId,
-    selection: SELECTION_SUFFIX.exec(clientId)?.[1] ?? null,
+    selection: SELECTION_SUFFIX.exec(clientId)?.[1] ?? "",
     shards: partitions.map(({ partition }) => partition),
   })) ?? null;
 }
@@ -61,8 +60,6 @@ export function guestShards(
     { id },
   ) => id).sort();
   return members
-    .flatMap(({ selection, shards }) =>
-      selection === null || selection === own ? [] : shards
-    )
+    .flatMap(({ selection, shards }) => selection === own ? [] : shards)
     .filter((shard) => peers[shard % peers.length] === memberId);
 }

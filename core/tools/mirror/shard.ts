@@ -133,9 +133,9 @@ export class Shard {
   /** Claims and returns the topics that no process with another selection mirrors. */
   async #claim(topics: readonly string[]): Promise<string[]> {
     const { members, log, clients } = this.#context;
-    const others = new Set(
+    const others = new Set<string | null>(
       members().map(({ selection }) => selection).filter((each) =>
-        each !== null && each !== this.#selection
+        each !== this.#selection
       ),
     );
     if (

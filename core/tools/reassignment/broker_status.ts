@@ -9,7 +9,6 @@ import {
   nodeKey,
   nodeLookup,
 } from "../../replication/metadata/failure_domains.ts";
-import { closedBrokers } from "./cordoned_brokers.ts";
 import { type Marks, readMarks } from "../brokers/broker_marks.ts";
 
 /** The brokers that are registered but offline; `null` before Apache Kafka 4.0, which cannot list them. */
@@ -42,15 +41,13 @@ export async function readStatuses(
   )
     .map(({ brokerId }) => brokerId);
   const marks = await readMarks(admin, online);
-  // Earlier releases show a drain only in the broker's settings.
-  const closed = await closedBrokers(admin, marks.drained.unsupported);
   const nodeOf = knownNodes(admin);
   const statuses = logDirs.map(({ brokerId: id, directories }) => ({
     id,
     node: nodeOf(id),
     isOnline: online.includes(id),
     isRemoved: marks.removed.ids.includes(id),
-    isDrained: marks.drained.ids.includes(id) || closed.has(id),
+    isDrained: marks.drained.ids.includes(id),
     isCordoned: directories.length > 0 &&
       directories.every(({ isCordoned }) => isCordoned),
     isGone: false,

@@ -35,24 +35,6 @@ export async function cordonableBrokers(
   ).map(({ resource }) => resource);
 }
 
-/** Returns which of these kq brokers are cordoned. */
-export async function closedBrokers(
-  admin: Admin,
-  ids: readonly number[],
-): Promise<Set<number>> {
-  const described = await admin.describeConfigs(
-    ids.map((id) => ({ type: ConfigResourceType.broker, name: `${id}` })),
-    { keys: [NEW_REPLICAS_KEY] },
-  );
-  return new Set(
-    described.filter(({ entries }) =>
-      entries.some(({ name, value }) =>
-        name === NEW_REPLICAS_KEY && value === "false"
-      )
-    ).map(({ resource }) => Number(resource.name)),
-  );
-}
-
 /**
  * Cordons brokers, or lifts their cordon. A broker that does not respond is not cordoned: it may be dead.
  *

@@ -21,8 +21,7 @@ clusterDomain: cluster.local
 updateStrategy: {}
 # An extra pause after each pod of a rolling update. Older versions of Kubernetes ignore it.
 minReadySeconds: 30
-# How long each pod waits before it starts its broker. Set it to 30 for an upgrade from 0.13.0 or earlier, whose
-# leaders delay writes for a follower that returns sooner with a backlog.
+# How long each pod waits before it starts its broker.
 startDelaySeconds: 0
 # A pod is ready once its replicas are in sync.
 readinessProbe:

@@ -46,7 +46,7 @@ export class QuorumSession {
 
   /** A znode's data; `null` if there is no such znode. Waits while there is no quorum. */
   async read(path: string): Promise<string | null> {
-    this.#znodes ??= this.#node.then((node) => node.connect(() => {}));
+    this.#znodes ??= this.#node.then((node) => node.quorum.connect(() => {}));
     const found = await find(await this.#znodes, path);
     return found && decodeUtf8(found.data);
   }

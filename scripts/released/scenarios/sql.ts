@@ -54,7 +54,7 @@ const ROUTES: readonly HttpRequest[] = [
   ["DELETE /subjects/extra/versions/1"],
   ["DELETE /subjects/other"],
   ["GET /config"],
-  ["GET /config/extra"],
+  ["GET /config/extra?defaultToGlobal=true"],
   ["PUT /config", { compatibility: "NONE" }],
   ["POST /ksql/terminate", {}],
 ];

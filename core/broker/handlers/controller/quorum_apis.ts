@@ -110,9 +110,9 @@ const features = serve(updateFeaturesRequest, updateFeaturesResponse, {
   versions: [0, 2],
   requires: [["Alter", "Cluster"]],
   handle: (request, { broker }: HandlerContext<"quorum">) => {
-    const { isMixed, supportsStreamsGroups } = broker.cluster;
+    const { isMixed } = broker.cluster;
     if (!isMixed) {
-      return updateFeatures(request, broker.config, supportsStreamsGroups);
+      return updateFeatures(request, broker.config, !isMixed);
     }
     throw new KafkaError(
       "FEATURE_UPDATE_FAILED",

@@ -7,8 +7,7 @@
 //   2. The broker opens the channel `relay`, and sends `relayHello`.
 //   3. The controller sends `relayRequest`, and the broker `relayResponse`.
 //
-// The request itself is never stored, because it may hold a password. A broker before 0.12.0
-// ignores the znode.
+// The request itself is never stored, because it may hold a password.
 
 import { MIB } from "../../../platform/base/units.ts";
 import { type Connection, HostError } from "../../../platform/host/host.ts";

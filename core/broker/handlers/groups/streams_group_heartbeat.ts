@@ -43,7 +43,7 @@ export const streamsGroupHeartbeat = serve(
           errorCode: ErrorCode.UNSUPPORTED_VERSION,
         };
       }
-      if (!broker.cluster.supportsStreamsGroups) {
+      if (broker.cluster.isMixed) {
         throw new KafkaError(
           "UNSUPPORTED_VERSION",
           "Not all brokers support streams groups. Upgrade them, or set group.protocol=classic.",

@@ -297,14 +297,7 @@ Deno.test("loadBrokerConfig() warns of a controller listener without process.rol
   );
 });
 
-Deno.test("loadBrokerConfig() only warns of a mistake in the settings of streams groups", () => {
-  const line = "group.streams.session.timeout.ms=45s";
-  const { config, texts, doubts, unknown } = load(
-    `${line}\ngroup.stream.max.size=5`,
-  );
-  equal(config["group.streams.session.timeout.ms"], 45_000);
-  equal(texts.has("group.streams.session.timeout.ms"), false);
-  match(doubts.join(), /^s.properties:1.*"45s".*; the value is ignored$/);
-  deepEqual(unknown, ["group.stream.max.size"]);
-  match(messageOf(line, [], true), /--strict rejects it/);
+Deno.test("loadBrokerConfig() rejects a mistake in the settings of streams groups", () => {
+  match(messageOf("group.streams.session.timeout.ms=45s"), /"45s"/);
+  match(messageOf("group.stream.max.size=5"), /group\.streams\.max\.size/);
 });

@@ -261,17 +261,14 @@ Deno.test("a malformed system property is corrected with a warning, as in Java",
   equal(doubts.length, 4);
 });
 
-Deno.test("--strict only reports an unused or malformed JVM flag that has no prefix", () => {
-  const loadFlag = (key: string) =>
-    loadCoordinatorConfig({
-      properties: [{ key, text: "true", source: "JVMFLAGS" }],
-      strict: true,
-    });
-  deepEqual(loadFlag("leader.nodelay").withoutEffect, ["leader.nodelay"]);
-  throws(() => loadFlag("zookeeper.leader.nodelay"), /--strict rejects it/);
-  const interval = "znode.container.checkIntervalMs";
-  deepEqual(loadFlag(interval).doubts, [
-    `${interval}: true is treated as 60000, as in ZooKeeper`,
-  ]);
-  throws(() => loadFlag(`zookeeper.${interval}`), /--strict rejects it/);
+Deno.test("--strict rejects an unused or malformed JVM flag, with or without its prefix", () => {
+  for (const name of ["leader.nodelay", "znode.container.checkIntervalMs"]) {
+    for (const key of [name, `zookeeper.${name}`]) {
+      const properties = [{ key, text: "true", source: "JVMFLAGS" }];
+      throws(
+        () => loadCoordinatorConfig({ properties, strict: true }),
+        /--strict rejects it/,
+      );
+    }
+  }
 });

@@ -484,11 +484,10 @@ function settingKey(keytype: "CONFIG" | "MODE", subject: string): object {
   return { keytype, subject: subject || null, magic: 0 };
 }
 
-/** Unlike in Confluent's registry, a subject with versions reports its effective level, as released. */
 function getConfig(request: ApiRequest, subject: string): object {
   const { state, registry } = request;
   const isKnown = subject === "" || flag(request, "defaultToGlobal") ||
-    state.configs.has(subject) || state.versions(subject, true).length > 0;
+    state.configs.has(subject);
   if (isKnown) return registry.configOf(subject || null);
   throw new RegistryError(
     40408,

@@ -121,13 +121,6 @@ export async function checkReplicas(
   if (onlyOffset !== undefined) {
     good = good.filter((id) => !offered[replicas.indexOf(id)]!.isDamaged);
   } else if (unequalOffset !== null) {
-    // An older kq cannot list keys.
-    skippedReplicas.push(
-      ...good.filter((id) =>
-        offered[replicas.indexOf(id)]!.lastStableOffset < 0
-      ),
-    );
-    good = good.filter((id) => !skippedReplicas.includes(id));
     while (good.length > 1) {
       const found = await compareKeys(
         async (range) => [...(await readAll(range)).values()],

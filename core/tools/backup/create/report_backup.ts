@@ -27,7 +27,7 @@ export async function reportBackup(
     });
   } catch (error) {
     job.note(
-      `warning: the brokers have not recorded this backup; --alert-after needs kq brokers after 0.10.0, and Alter on the cluster: ${
+      `warning: the brokers have not recorded this backup; --alert-after needs kq brokers, and Alter on the cluster: ${
         asError(error).message
       }`,
     );

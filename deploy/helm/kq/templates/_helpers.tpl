@@ -1,6 +1,6 @@
 {{/*
 `helm upgrade --reuse-values` takes its defaults from the installed chart. So every value that is newer than
-chart 0.13.0 may be missing, and the templates read it as (.Values.a).b, with its default.
+chart 1.0.0 may be missing, and the templates read it as (.Values.a).b, with its default.
 */}}
 
 {{/*

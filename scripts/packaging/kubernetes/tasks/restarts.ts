@@ -16,11 +16,8 @@ const AWAIT_ALL = "for id in 0 1 2; do await_pod kq-$id; done";
 const OWN_RESTARTS = "Restart the pods yourself";
 
 /** The manual's upgrade, with more flags for Helm. */
-function documentedUpgrade(
-  flags: string,
-  heading: string = "Upgrade or change a setting",
-): string {
-  return blocksOf(heading)[0].replace(
+function documentedUpgrade(flags: string): string {
+  return blocksOf("Upgrade or change a setting")[0].replace(
     "deploy/helm/kq",
     `$& ${flags}`,
   );
@@ -50,18 +47,11 @@ export const restartTasks: Tasks = {
   "upgrade": async (scene) => {
     await installPrevious(scene);
     scene.addBacklogs();
-    for (
-      const upgrade of [
-        documentedUpgrade(
-          `--set image.tag= ${NO_PAUSE}`,
-          "Delay the start of each pod",
-        ),
-        documentedUpgrade("--set startDelaySeconds=0"),
-      ]
-    ) {
-      await scene.expectReplaced(3, () => scene.sh(upgrade));
-      await scene.check();
-    }
+    await scene.expectReplaced(
+      3,
+      () => scene.sh(documentedUpgrade(`--set image.tag= ${NO_PAUSE}`)),
+    );
+    await scene.check();
   },
 
   // --reuse-values leaves out the defaults of all newer values.
@@ -72,7 +62,7 @@ export const restartTasks: Tasks = {
       0,
       () =>
         scene.sh(
-          `${setOnDelete} ${UPGRADE} --set image.tag=,startDelaySeconds=30`,
+          `${setOnDelete} ${UPGRADE} --set image.tag=`,
         ),
     );
     scene.addBacklogs();

@@ -76,6 +76,8 @@ export const openQuorumChannelResponse = message({
     settings: { tag: 3, array: { name: "string", value: "string" } },
     /** How long the latest fsyncs of its metadata took at least; 0 if there was none recently. */
     fsyncMs: { type: "int32", tag: 4 },
+    /** Its release of kq; empty up to 1.0.0. */
+    release: { type: "string", tag: 5 },
   },
 });
 

@@ -154,7 +154,7 @@ export const commonTextFunctions: readonly FunctionRow[] = [
     signature: `${name}(STRING, STRING) BOOLEAN`,
     does: "Whether the pattern, given second, matches a part of the string",
     make: withPatterns((regexp) => (text: string, pattern: string) =>
-      regexp(pattern, text).test(text)
+      regexp(pattern).test(text)
     ),
   })),
 ];

@@ -6,7 +6,7 @@ import {
   withCoordinator,
 } from "../../testing/fixtures/cluster_fixture.ts";
 import type { ClusterImage } from "./cluster_image.ts";
-import { APACHE_KAFKA, LimitedBrokers } from "./limited_brokers.ts";
+import { ForeignBrokers } from "./foreign_brokers.ts";
 import { registerBroker } from "./registration.ts";
 
 Deno.test("a cluster is mixed until an Apache Kafka broker has no replicas to return to, or runs kq", () =>
@@ -50,45 +50,16 @@ Deno.test("a cluster is mixed until an Apache Kafka broker has no replicas to re
 Deno.test("unchanged brokers cause no write", () =>
   withCoordinator(async (_, coordinator) => {
     const written: string[] = [];
-    const foreign = new LimitedBrokers(
+    const foreign = new ForeignBrokers(
       sessionWith(await coordinator.connect(), {
         multi: ([{ kind, path }]) => {
           written.push(`${kind} ${path}`);
           return Promise.resolve([]);
         },
       }),
-      APACHE_KAFKA,
     );
     const brokers = new Map([[1, { id: 1, isKq: true }], [2, { id: 2 }]]);
     await foreign.meet({ brokers } as unknown as ClusterImage);
     await foreign.meet({ brokers } as unknown as ClusterImage);
     deepEqual(written, ["create /admin/kq_foreign_broker_2"]);
-  }));
-
-Deno.test("streams groups are supported once the last older broker is upgraded", () =>
-  withCoordinator(async ({ host }, coordinator, join) => {
-    const { cluster } = await join(1);
-    equal(cluster.supportsStreamsGroups, true);
-    const znodes = await coordinator.connect();
-    const older = {
-      endpoints: TEST_ENDPOINTS,
-      rack: null,
-      features: {},
-      isKq: true,
-    };
-    await registerBroker({ host, znodes }, 2, older, { timeoutMs: 0 });
-    await sleep(host.clock, 100);
-    deepEqual([cluster.supportsStreamsGroups, cluster.isMixed], [false, false]);
-    await cluster.createTopic({
-      name: "t",
-      assignments: new Map([[0, [1, 2]]]),
-    });
-    await znodes.close();
-    const late = await join(3);
-    const support = (): boolean[] =>
-      [cluster, late.cluster].map((each) => each.supportsStreamsGroups);
-    deepEqual(support(), [false, false], "it may return with the same release");
-    await join(2);
-    await sleep(host.clock, 100);
-    deepEqual(support(), [true, true]);
   }));

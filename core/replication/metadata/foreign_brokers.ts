@@ -1,41 +1,19 @@
-// Tracks which brokers of a cluster lack some features, including offline ones: clients
+// Tracks which brokers of a cluster run Apache Kafka, including offline ones: clients
 // must not be offered features that such a broker will reject when it returns. A broker
 // that sees one records it in a znode, for brokers that start while it is offline.
 
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
-import type { BrokerImage, ClusterImage } from "./cluster_image.ts";
+import type { ClusterImage } from "./cluster_image.ts";
 
 const PARENT = "/admin";
+/** The name of the znode that records such a broker, without its id. */
+const PREFIX = "kq_foreign_broker_";
 
-/** A kind of broker that lacks features. */
-interface BrokerKind {
-  /** The name of the znode that records such a broker, without its id. */
-  readonly prefix: string;
-  readonly matches: (broker: BrokerImage) => boolean;
-}
-
-/** The feature that a broker registers if it coordinates streams groups. */
-export const STREAMS_FEATURE = "streams.version";
-
-export const APACHE_KAFKA: BrokerKind = {
-  prefix: "kq_foreign_broker_",
-  matches: ({ isKq }) => isKq !== true,
-};
-
-/** kq up to 0.12.0. */
-export const WITHOUT_STREAMS_GROUPS: BrokerKind = {
-  prefix: "kq_broker_without_streams_groups_",
-  matches: ({ isKq, features }) =>
-    isKq === true && !(STREAMS_FEATURE in features),
-};
-
-export class LimitedBrokers {
-  readonly #kind: BrokerKind;
+export class ForeignBrokers {
   readonly #znodes: ZnodeClient;
   readonly #ids = new Set<number>();
 
-  constructor(znodes: ZnodeClient, kind: BrokerKind) {
-    this.#kind = kind;
+  constructor(znodes: ZnodeClient) {
     this.#znodes = znodes;
   }
 
@@ -43,8 +21,8 @@ export class LimitedBrokers {
   async read(): Promise<void> {
     const { names } = await this.#znodes.children(PARENT);
     for (const name of names) {
-      if (name.startsWith(this.#kind.prefix)) {
-        this.#ids.add(Number(name.slice(this.#kind.prefix.length)));
+      if (name.startsWith(PREFIX)) {
+        this.#ids.add(Number(name.slice(PREFIX.length)));
       }
     }
   }
@@ -54,9 +32,9 @@ export class LimitedBrokers {
     const writes: Promise<unknown>[] = [];
     for (const broker of brokers.values()) {
       const { id } = broker;
-      const isUpgraded = !this.#kind.matches(broker);
+      const isUpgraded = broker.isKq === true;
       if (isUpgraded !== this.#ids.has(id)) continue;
-      const path = `${PARENT}/${this.#kind.prefix}${id}`;
+      const path = `${PARENT}/${PREFIX}${id}`;
       if (isUpgraded) this.#ids.delete(id);
       else this.#ids.add(id);
       writes.push(this.#znodes.multi([
