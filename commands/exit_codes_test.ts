@@ -37,6 +37,7 @@ import {
   violation,
 } from "../core/testing/scenarios/commands/trial.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
+import { gateSample } from "../core/testing/thoroughness.ts";
 import { ExitCode } from "../core/tools/cli/exit_code.ts";
 import { type CommandResult } from "../core/testing/fixtures/command_world.ts";
 
@@ -125,7 +126,7 @@ function defineTests<C extends Terminal>(
     expectNone(failed, `For a new command, ${HOW_TO_ADD}.`);
   });
 
-  for (const fault of faults) {
+  for (const fault of gateSample(faults)) {
     Deno.test(`with ${fault.name}, every ${noun} is complete or fails`, async () => {
       const healthy = await healthyOutcomes();
       const outcomes = await runCases(stage, cases, fault, healthy);

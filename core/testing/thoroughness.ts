@@ -3,6 +3,14 @@
 
 export const isThorough: boolean = Deno.env.get("KQ_THOROUGH") === "1";
 
+/** Whether `scripts/test --gate` runs the test. A release runs it without that flag too. */
+export const isGate: boolean = Deno.env.get("KQ_GATE") === "1";
+
+/** Every third case in the gate, and otherwise all of them. */
+export function gateSample<T>(cases: readonly T[]): T[] {
+  return cases.filter((_, index) => !isGate || index % 3 === 0);
+}
+
 /** How many cases a test tries: `some` of them, or all. */
 export function caseCount(some: number, all: number): number {
   return isThorough ? all : some;

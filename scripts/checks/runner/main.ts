@@ -11,6 +11,7 @@ import { Runner, type RunOptions } from "./runner.ts";
 import {
   failedFirst,
   failedJobs,
+  gateJobs,
   nightlyJobs,
   releaseJobs,
   shortJobs,
@@ -65,6 +66,8 @@ async function run(
   if (interruption.signal.aborted) {
     if (overrides.usesSavedResults) {
       console.log("Run the same command again to continue.");
+    } else if (overrides.executable === undefined) {
+      console.log("Add --resume to the same command to continue.");
     }
     Deno.exit(130);
   }
@@ -100,10 +103,11 @@ async function checkExecutable([executable]: string[]): Promise<boolean> {
   return await run(shortJobs(checks), { executable, failsOnSkip: true });
 }
 
-async function gate(names: string[]): Promise<boolean> {
+async function gate(args: string[]): Promise<boolean> {
+  const names = args.filter((each) => each !== "--resume");
   if (names[0] === "--executable") return await checkExecutable(names.slice(1));
   const all = shortJobs(CHECKS);
-  const jobs = all.filter(({ check }) => check.isInGate);
+  const jobs = gateJobs(CHECKS);
   if (names[0] === "--list") return list(jobs.map(({ check }) => check.name));
   const named = names.flatMap((name) => {
     const found = all.filter(({ check }) =>
@@ -118,7 +122,7 @@ async function gate(names: string[]): Promise<boolean> {
   });
   return await run(
     names.length > 0 ? all.filter((job) => named.includes(job)) : jobs,
-    {},
+    { usesSavedResults: args.includes("--resume") },
   );
 }
 

@@ -92,7 +92,7 @@ Deno.test("an interrupted run continues with the checks that had not ended", asy
   deepStrictEqual(outcomes.map(({ passed }) => passed), [1, 1, 1]);
 });
 
-Deno.test("a saved result does not count for the gate, another seed or other code", async () => {
+Deno.test("a saved result does not count for the gate without --resume, another seed or other code", async () => {
   using trial = new Trial();
   for (
     const options of [{ usesSavedResults: false }, { seed: 2 }, {

@@ -11,6 +11,16 @@ export function shortJobs(checks: readonly Check[]): Job[] {
     .sort((a, b) => coresOf(b) - coresOf(a) || timeoutMsOf(b) - timeoutMsOf(a));
 }
 
+/**
+ * The gate's checks. Real processes often wait, so they come first, and the background checks use
+ * the idle time. The test suite keeps all cores busy, and comes last.
+ */
+export function gateJobs(checks: readonly Check[]): Job[] {
+  const takesAllCores = (job: Job): number => +(coresOf(job) === Infinity);
+  return shortJobs(checks.filter(({ isInGate }) => isInGate))
+    .sort((a, b) => takesAllCores(a) - takesAllCores(b));
+}
+
 /** All short forms. Those that a fix repeats come last. */
 export function releaseJobs(checks: readonly Check[]): Job[] {
   return [

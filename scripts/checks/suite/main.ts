@@ -7,7 +7,7 @@ import { filesOf } from "../../harness/files.ts";
 import { RESULTS_FOLDER } from "../runner/results.ts";
 import { COSTS_PATH, formatCosts, outdatedFiles, parseCosts } from "./costs.ts";
 import { type PartResult, runDeno, runPart, runsAlone } from "./part.ts";
-import { defaultFiles, partsOf } from "./plan.ts";
+import { defaultFiles, partsOf, RELEASE_FILES } from "./plan.ts";
 
 /** The files that failed when they last ran. */
 const FAILED_PATH = `${RESULTS_FOLDER}/failed-tests`;
@@ -39,7 +39,7 @@ const options = [
 ];
 const namedFiles = new Set<string>();
 for (const [index, argument] of Deno.args.entries()) {
-  if (["--all", "--measure", "--no-check"].includes(argument)) {
+  if (["--all", "--gate", "--measure", "--no-check"].includes(argument)) {
     flags.add(argument);
   } else if (argument === "--") fail("tests take no arguments after --");
   else if (argument.startsWith("-") || Deno.args[index - 1] === "--filter") {
@@ -57,12 +57,18 @@ for (const [index, argument] of Deno.args.entries()) {
 
 const costs = parseCosts(Deno.readTextFileSync(COSTS_PATH));
 const allFiles = ["commands", "core", "scripts"].flatMap(testFilesOf);
-const isDefaultRun = named.length === 0 && !flags.has("--all");
+const isGate = flags.has("--gate");
+if (isGate && flags.has("--measure")) {
+  fail("--gate runs samples, so --measure would save wrong costs");
+}
+Deno.env.set("KQ_GATE", isGate ? "1" : "");
+const isWholeRun = flags.has("--all") || isGate;
+const isDefaultRun = named.length === 0 && !isWholeRun;
 const files = named.length > 0
   ? [...new Set(named)]
   : isDefaultRun
   ? defaultFiles(allFiles, costs)
-  : allFiles;
+  : allFiles.filter((file) => !isGate || !RELEASE_FILES.includes(file));
 
 /** Runs files in parts side by side, and prints a line when each part ends. */
 async function runFiles(files: readonly string[]): Promise<PartResult[]> {
@@ -104,7 +110,7 @@ async function runFiles(files: readonly string[]): Promise<PartResult[]> {
   return results;
 }
 
-/** Runs the files that failed last time before the others. `--all` stops if they fail again. */
+/** Runs the files that failed last time before the others. `--all` and `--gate` stop if they fail again. */
 async function runFailedFirst(): Promise<PartResult[]> {
   const failedBefore = existsSync(FAILED_PATH)
     ? Deno.readTextFileSync(FAILED_PATH).split("\n")
@@ -119,7 +125,7 @@ async function runFailedFirst(): Promise<PartResult[]> {
     console.log(`First, the ${first.length} files that failed last time.`);
     results.push(...await runFiles(first));
   }
-  if (flags.has("--all") && results.some(({ failed }) => failed > 0)) {
+  if (isWholeRun && results.some(({ failed }) => failed > 0)) {
     console.log(`They still fail, so ${later.length} files did not run.`);
   } else if (later.length > 0) {
     results.push(...await runFiles(later));
@@ -147,7 +153,9 @@ function compareCosts(results: readonly PartResult[]): void {
     );
     return Deno.writeTextFileSync(COSTS_PATH, formatCosts(new Map(rows)));
   }
-  const outdated = named.length > 0 ? [] : outdatedFiles(costs, measured);
+  const outdated = named.length > 0 || isGate
+    ? []
+    : outdatedFiles(costs, measured);
   if (outdated.length === 0) return;
   console.log(
     `The table of costs is out of date; run scripts/test --measure ${

@@ -25,6 +25,25 @@ export const ESSENTIAL_FILES: readonly string[] = [
   "commands/topic/copy_test.ts",
 ];
 
+/** Sweeps and further seeds of simulations. The gate leaves them to `--all`, which each release runs. */
+export const RELEASE_FILES: readonly string[] = [
+  "commands/error_codes_test.ts",
+  "commands/lost_responses_test.ts",
+  "commands/not_checked_test.ts",
+  "core/broker/dispatch/fuzz_test.ts",
+  "core/client/error_codes_test.ts",
+  "core/testing/scenarios/baseline/baseline_test.ts",
+  "core/testing/scenarios/ensemble/ensemble_test.ts",
+  "core/testing/scenarios/ensemble_plans/plans_test.ts",
+  "core/testing/scenarios/lag/recordings_test.ts",
+  "core/testing/scenarios/library/manual_loops_test.ts",
+  "core/testing/scenarios/lost_responses/lost_responses_test.ts",
+  "core/testing/scenarios/pairs/pairs_test.ts",
+  "core/testing/scenarios/restarts/restarts_test.ts",
+  "core/testing/scenarios/share/share_groups_test.ts",
+  "scripts/checks/kept_seeds_test.ts",
+];
+
 /** Each shard takes seconds to load and warm up, so there are few. Their number is the same on all machines, so that a failure repeats. */
 const SHARD_COUNT = 6;
 const SHARD_SECONDS_MIN = 5;

@@ -13,6 +13,7 @@ import {
   defaultFiles,
   ESSENTIAL_FILES,
   partsOf,
+  RELEASE_FILES,
   shardsOf,
 } from "./plan.ts";
 
@@ -40,6 +41,15 @@ Deno.test("the default run has the essential files, and fits its budget", () => 
   const files = defaultFiles([...listed.keys()], listed);
   deepStrictEqual(ESSENTIAL_FILES.filter((file) => !files.includes(file)), []);
   ok(costOf(files, listed) <= BUDGET_SECONDS + 0.01);
+});
+
+Deno.test("the files that the gate leaves to a release exist, and none is essential", () => {
+  deepStrictEqual(
+    RELEASE_FILES.filter((file) =>
+      !listed.has(file) || ESSENTIAL_FILES.includes(file)
+    ),
+    [],
+  );
 });
 
 Deno.test("the default run takes the cheapest files, new files, and a file of each folder", () => {

@@ -10,7 +10,6 @@ export const kafka: readonly Check[] = [
       20,
     ],
     long: [`${RUN} scripts/kills/mixed_cluster.ts`, 60],
-    isInGate: true,
     needs: ["Java and Maven"],
   },
   {
@@ -43,7 +42,6 @@ export const kafka: readonly Check[] = [
   {
     name: "Kafka's scripts beside Kafka 4.4's tools",
     short: [`${RUN} scripts/conformance/kafka_scripts/compare.ts`, 25],
-    isInGate: true,
     needs: ["Java and Maven"],
     printsCounts: true,
   },
@@ -118,7 +116,6 @@ export const kafka: readonly Check[] = [
   {
     name: "SQL beside DuckDB",
     short: ["scripts/conformance/sql_duckdb", 45],
-    isInGate: true,
     cores: 1,
     isBackground: true,
     printsCounts: true,
@@ -184,7 +181,6 @@ export const kafkaTests: readonly Check[] = [
       `${RUN} scripts/conformance/kafka_tests/main.ts --sample --jobs 1`,
       25,
     ],
-    isInGate: true,
     needs: ["Java and Maven"],
   },
   {
@@ -216,16 +212,20 @@ export const clients: readonly Check[] = [
       "scripts/conformance/run --client releases --client directories",
       120,
     ],
+    printsCounts: true,
+  },
+  {
+    name: "conformance of Kafka Streams and kafka-go",
+    short: [
+      "scripts/conformance/run --quick --client streams --client kafka-go",
+      30,
+    ],
     isInGate: true,
     printsCounts: true,
   },
   {
-    name: "conformance of Kafka Streams, reassignments and kafka-go",
-    short: [
-      "scripts/conformance/run --quick --client streams --client moves --client kafka-go",
-      30,
-    ],
-    isInGate: true,
+    name: "conformance of reassignments",
+    short: ["scripts/conformance/run --quick --client moves", 30],
     printsCounts: true,
   },
   {
@@ -270,7 +270,6 @@ export const clients: readonly Check[] = [
       "scripts/test --no-check scripts/conformance/kerberos/commands.ts scripts/conformance/kerberos/errors.ts",
       20,
     ],
-    isInGate: true,
     printsCounts: true,
   },
   {
@@ -285,7 +284,6 @@ export const clients: readonly Check[] = [
   {
     name: "metrics read by Prometheus' tools",
     short: ["scripts/conformance/monitoring --quick --only metrics", 15],
-    isInGate: true,
     printsCounts: true,
   },
   {
@@ -305,7 +303,6 @@ export const clients: readonly Check[] = [
       `${RUN} scripts/conformance/share_groups/main.ts kq "kq queue"`,
       15,
     ],
-    isInGate: true,
     printsCounts: true,
   },
   {
@@ -326,7 +323,6 @@ export const clients: readonly Check[] = [
   {
     name: "the object store on MinIO",
     short: [`${RUN} scripts/conformance/object_stores.ts minio`, 10],
-    isInGate: true,
     needs: ["micromamba"],
   },
 ];

@@ -39,7 +39,7 @@ export const thorough: readonly Check[] = [
   // The next row checks the types. With seed 1 of each simulation, which the tests run, the two cover `deno task ok`.
   {
     name: "scripts/test",
-    short: ["env -u KQ -u KQ_PORTS scripts/test --all --no-check", 60],
+    short: ["env -u KQ -u KQ_PORTS scripts/test --gate --no-check", 60],
     isInGate: true,
     cores: Infinity,
     printsCounts: true,
@@ -91,6 +91,13 @@ export const thorough: readonly Check[] = [
     needs: ["Linux x86-64"],
     cores: 1,
     isBackground: true,
+  },
+  {
+    name: "all tests",
+    short: ["env -u KQ -u KQ_PORTS scripts/test --all --no-check", 60],
+    cores: Infinity,
+    printsCounts: true,
+    readsAllFiles: true,
   },
   {
     name: "all cases of the sweeps, and new ones of the properties",

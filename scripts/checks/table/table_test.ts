@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { describeScript } from "../../docs/list.ts";
 import { filesOf } from "../../harness/files.ts";
 import { Results } from "../runner/results.ts";
+import { gateJobs, releaseJobs } from "../runner/selection.ts";
 import { CHECKS, programsOf } from "./mod.ts";
 
 /** Programs that are no checks, or that need input from outside the project. */
@@ -52,4 +53,38 @@ Deno.test("every row has a form, programs that exist, and result files of its ow
     new Results("").pathOf({ check, form: "short" }, "json")
   );
   strictEqual(new Set(paths).size, CHECKS.length);
+});
+
+Deno.test("a release runs all that the gate leaves out: every short form, every test and the data of every release", () => {
+  const released = releaseJobs(CHECKS).map(({ check }) => check);
+  deepStrictEqual(
+    CHECKS.filter((check) => check.short && !released.includes(check)),
+    [],
+  );
+  for (
+    const command of [
+      /scripts\/test --all --no-check$/,
+      /scripts\/thorough --no-check \S+\/released_test\.ts$/,
+    ]
+  ) {
+    ok(released.some(({ short }) => command.test(short![0])), `${command}`);
+  }
+});
+
+Deno.test("the gate has real kills and clients, and ends with the test suite", () => {
+  const commands = gateJobs(CHECKS).map(({ check }) => check.short![0]);
+  for (
+    const part of [
+      "/replica_kills.ts",
+      "/ensemble_kills.ts",
+      "/transaction_kills.ts",
+      "/power_cuts.ts",
+      "conformance/run --quick --without",
+      "--client streams --client kafka-go",
+      "conformance/kazoo",
+    ]
+  ) {
+    ok(commands.some((command) => command.includes(part)), part);
+  }
+  ok(commands.at(-1)!.includes("scripts/test --gate"));
 });

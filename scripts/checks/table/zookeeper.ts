@@ -75,26 +75,32 @@ export const ensemble: readonly Check[] = [
     cores: 1,
   },
   {
+    name: "kazoo's tests of watches",
+    short: [
+      "scripts/conformance/kazoo --quick --servers 3 --file test_watchers",
+      15,
+    ],
+    isInGate: true,
+    printsCounts: true,
+  },
+  {
     name: "kazoo's own tests",
     short: [
       "scripts/conformance/kazoo --quick --servers 3 --file test_client --file test_connection --file test_sasl --file test_watchers",
       15,
     ],
     long: ["scripts/conformance/kazoo --quick", 60],
-    isInGate: true,
     printsCounts: true,
   },
   {
     name: "requests beside ZooKeeper",
     short: ["scripts/conformance/zookeeper_requests --random 10", 15],
-    isInGate: true,
     needs: ["Java and Maven"],
     printsCounts: true,
   },
   {
     name: "zkCli beside ZooKeeper",
     short: ["scripts/conformance/zkcli", 15],
-    isInGate: true,
     needs: ["Java and Maven"],
     printsCounts: true,
   },
@@ -107,7 +113,6 @@ export const zookeeperTests: readonly Check[] = [
       `${RUN} scripts/conformance/zookeeper_tests/main.ts --sample --jobs 1`,
       20,
     ],
-    isInGate: true,
     needs: ["Java and Maven"],
   },
   {

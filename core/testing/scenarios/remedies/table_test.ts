@@ -3,7 +3,7 @@
 
 import { deepEqual } from "node:assert/strict";
 import { loadLazyModules } from "../../lazy_modules.ts";
-import { caseStride } from "../../thoroughness.ts";
+import { caseStride, gateSample } from "../../thoroughness.ts";
 import { type Remedy, runRemedy } from "./remedy.ts";
 import {
   cachePasswordHashes,
@@ -32,12 +32,9 @@ const simulated = REMEDIES.filter((row) =>
   isSimulatedWith(row, 1) && (!row.isSweep || sample.includes(row))
 );
 
-for (
-  const [title, rows] of Map.groupBy(
-    simulated,
-    (row) => row.sections?.[0] ?? row.name,
-  )
-) {
+const sections = Map.groupBy(simulated, (row) => row.sections?.[0] ?? row.name);
+
+for (const [title, rows] of gateSample([...sections])) {
   Deno.test(`the remedy works: ${title}`, async () => {
     using _cache = cachePasswordHashes();
     const followed: string[] = [];
@@ -64,7 +61,7 @@ const lagging = simulated.filter(({ name, causes, hasEnsemble }) =>
   (caseStride(2) === 1 || LAG_SAMPLE.includes(name))
 );
 
-for (const row of lagging) {
+for (const row of gateSample(lagging)) {
   Deno.test(`the causes are right with lagging metadata: ${row.name}`, async () => {
     using _cache = cachePasswordHashes();
     using _lag = lagMetadata(LAGGING_NODE, LAG_MS);
@@ -84,7 +81,7 @@ const withTwoBrokers = REMEDIES.filter((row) =>
   (caseStride(2) === 1 || TWO_BROKER_SAMPLE.includes(row.name))
 );
 
-for (const row of withTwoBrokers) {
+for (const row of gateSample(withTwoBrokers)) {
   Deno.test(`the remedy works with two brokers on each node: ${row.name}`, async () => {
     using _cache = cachePasswordHashes();
     const machines = new SimMachines(1);
