@@ -19,11 +19,20 @@ const EMAIL_ATTRIBUTE = "1.2.840.113549.1.9.1=";
 const URI_HOST =
   /^[a-z][a-z\d+.-]*:\/\/(?:[^/?#@]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/i;
 
-/** Whether one name counts as part of a permitted or an excluded subtree. */
-type Matcher = (base: Uint8Array, isPermitted: boolean) => boolean;
+/**
+ * How a name relates to a subtree. `partly` is a wildcard that covers some of the subtree's hosts,
+ * or a name that cannot be evaluated: it is not permitted by that subtree, and is excluded by it.
+ */
+type Relation = "inside" | "partly" | "outside";
 
-/** A name that cannot be evaluated violates every constraint of its kind. */
-const UNKNOWN: Matcher = (_, isPermitted) => !isPermitted;
+/** One name of a certificate. It takes the base of a subtree of its own kind. */
+type Name = (base: Uint8Array) => Relation;
+
+const UNKNOWN: Name = () => "partly";
+
+function insideIf(isInside: boolean): Relation {
+  return isInside ? "inside" : "outside";
+}
 
 /** Whether the names of a certificate are within the name constraints of a CA above it. */
 export function satisfiesConstraints(
@@ -33,23 +42,40 @@ export function satisfiesConstraints(
 ): boolean {
   const lists = extensionItems(ca, Extension.NAME_CONSTRAINTS);
   if (lists === null || (!isLeaf && isSelfIssued(certificate))) return true;
-  return lists.every(({ tag, content }) => {
-    const isPermitted = tag === PERMITTED;
-    const bases = derValues(content).map((tree) => derValues(tree.content)[0]);
-    return [...groupBy(bases, (base) => base.tag)].every(([kind, group]) =>
-      matchersOf(certificate, kind, isLeaf).every((matches) =>
-        group.some((base) => matches(base.content, isPermitted)) === isPermitted
-      )
-    );
-  });
+  for (const { tag, content } of lists) {
+    const isAllowed = tag === PERMITTED ? isPermitted : isNotExcluded;
+    // Subtrees constrain only the names of their own kind.
+    for (const [kind, bases] of basesByKind(content)) {
+      const names = namesOf(certificate, kind, isLeaf);
+      if (!names.every((name) => isAllowed(name, bases))) return false;
+    }
+  }
+  return true;
 }
 
-/** One for each name of a kind in the certificate. */
-function matchersOf(
+function isPermitted(name: Name, bases: readonly Uint8Array[]): boolean {
+  return bases.some((base) => name(base) === "inside");
+}
+
+function isNotExcluded(name: Name, bases: readonly Uint8Array[]): boolean {
+  return bases.every((base) => name(base) === "outside");
+}
+
+/** The bases of a list of subtrees, by their `NameKind`. */
+function basesByKind(subtrees: Uint8Array): [number, Uint8Array[]][] {
+  const bases = derValues(subtrees).map((tree) => derValues(tree.content)[0]);
+  return [...groupBy(bases, ({ tag }) => tag)].map(([kind, group]) => [
+    kind,
+    group.map(({ content }) => content),
+  ]);
+}
+
+/** The certificate's names of one kind. */
+function namesOf(
   certificate: Certificate,
   kind: number,
   isLeaf: boolean,
-): Matcher[] {
+): Name[] {
   const names = altNames(certificate, kind);
   const texts = names.map((name) => decodeLatin1(name));
   const subject = nameParts(certificate.subject);
@@ -58,57 +84,70 @@ function matchersOf(
       // The common name counts if it could pass host name verification.
       return (isLeaf && names.length === 0
         ? dnsNames(certificate).filter((name) => /^[\w*.-]+$/.test(name))
-        : texts.map(lower)).map(dnsMatcher);
+        : texts.map(lower)).map(dnsName);
     case NameKind.IP:
-      return names.map((ip) => (net) =>
-        net.length === 2 * ip.length &&
-        ip.every((byte, i) => ((byte ^ net[i]) & net[ip.length + i]) === 0)
-      );
+      return names.map(ipName);
     case NameKind.EMAIL:
       return subject.filter((part) => part.startsWith(EMAIL_ATTRIBUTE))
-        .map((part) => part.slice(EMAIL_ATTRIBUTE.length)).concat(texts).map(
-          emailMatcher,
-        );
+        .map((part) => part.slice(EMAIL_ATTRIBUTE.length)).concat(texts)
+        .map(emailName);
     case NameKind.URI:
-      return texts.map(uriMatcher);
+      return texts.map(uriName);
     case NameKind.DIRECTORY:
-      return subject.length === 0
-        ? []
-        : [(base) =>
-          nameParts(derValues(base)[0]).every((part, i) =>
-            lower(part) === lower(subject[i] ?? "")
-          )];
+      return subject.length === 0 ? [] : [directoryName(subject)];
     default:
       return names.map(() => UNKNOWN);
   }
 }
 
-function dnsMatcher(name: string): Matcher {
-  return (base, isPermitted) => {
+function dnsName(name: string): Name {
+  const parentOf = (host: string): string => host.replace(/^[^.]*/, "");
+  return (base) => {
     const domain = lower(decodeLatin1(base));
-    // A wildcard also covers an excluded host of its domain.
-    const covers = !isPermitted && name.includes("*") &&
-      name.replace(/^[^.]*/, "") === domain.replace(/^[^.]*/, "");
-    return covers || domain === "" || name === domain ||
-      name.endsWith(domain.replace(/^\.?/, "."));
+    if (domain === "" || name === domain) return "inside";
+    if (name.endsWith(domain.replace(/^\.?/, "."))) return "inside";
+    const mayMatch = name.includes("*") && parentOf(name) === parentOf(domain);
+    return mayMatch ? "partly" : "outside";
   };
 }
 
-function emailMatcher(address: string): Matcher {
+/** A base is an address, followed by its mask. */
+function ipName(ip: Uint8Array): Name {
+  return (base) =>
+    insideIf(
+      base.length === 2 * ip.length &&
+        ip.every((byte, i) => ((byte ^ base[i]) & base[ip.length + i]) === 0),
+    );
+}
+
+/** A base is a mailbox, a host or a domain. */
+function emailName(address: string): Name {
   const at = address.lastIndexOf("@");
   if (at < 1) return UNKNOWN;
   return (base) => {
     const constraint = decodeLatin1(base);
     const end = constraint.lastIndexOf("@");
-    return (end < 1 || constraint.slice(0, end) === address.slice(0, at)) &&
-      isHostWithin(address.slice(at + 1), constraint.slice(end + 1));
+    return insideIf(
+      (end < 1 || constraint.slice(0, end) === address.slice(0, at)) &&
+        isHostWithin(address.slice(at + 1), constraint.slice(end + 1)),
+    );
   };
 }
 
-function uriMatcher(uri: string): Matcher {
+function uriName(uri: string): Name {
   const host = URI_HOST.exec(uri)?.[1];
   if (host === undefined || /^[\d.]+$/.test(host)) return UNKNOWN;
-  return (base) => isHostWithin(host, decodeLatin1(base));
+  return (base) => insideIf(isHostWithin(host, decodeLatin1(base)));
+}
+
+/** A base is the first parts of a subject. */
+function directoryName(subject: readonly string[]): Name {
+  return (base) =>
+    insideIf(
+      nameParts(derValues(base)[0]).every((part, i) =>
+        lower(part) === lower(subject[i] ?? "")
+      ),
+    );
 }
 
 /** A constraint names one host, or with a leading dot the hosts of a domain. */
