@@ -1,6 +1,11 @@
 // The store behind a table's pull queries: the last record of each key, on disk.
 // It is filled on first use from the topic of its query's state, or else from the table's
 // own. It catches up to the topic's end before each response, so every server serves all keys.
+//
+// The store is discarded and rebuilt if the topic was recreated, and for four other reasons:
+//
+//   before a read   `#wasInterrupted`, `#wasIdleTooLong`
+//   after a read    `#mayLackDeletions`, `#isOutdatedFile`
 
 import { NO_TOPIC_ID } from "../../../client/metadata.ts";
 import {
@@ -53,6 +58,14 @@ interface Progress {
   /** By partition: the time of its newest window, from which the others expire. */
   readonly newestMs: Record<number, number>;
   readonly caughtUpAtMs: number;
+}
+
+/** What one catch-up needs, and what it finds. */
+interface Read {
+  readonly schemas: Schemas;
+  readonly scope: Scope;
+  /** The read adds the partitions that are offline. */
+  readonly offline: Set<string>;
 }
 
 function noProgress(): Progress {
@@ -129,45 +142,67 @@ export class TableStore {
   catchUp(schemas: Schemas, scope: Scope): Promise<ReadonlySet<string>> {
     return this.#waiting ??= this.#turns.run(async () => {
       this.#waiting = null;
-      const offline = new Set<string>();
-      const { state, world: { clock, cluster } } = this;
-      const { position, caughtUpAtMs } = this.#progress;
-      // A query creates its topics when it first runs.
-      if (
-        state !== null && position === null &&
-        await cluster.topicId(state.topic) === null
-      ) {
-        return offline;
-      }
-      // An interrupted first read has left rows of an unknown version of the topic.
-      if (position === null && this.#database.tables().length > 0) {
-        this.#clear();
-      }
-      if (state?.kind === "changelog") {
-        this.#readChangelog ??= changelogReader(state.query, scope);
-      }
-      // Only sessions are ever deleted from a changelog.
-      const hasTombstones = state?.kind !== "changelog" ||
-        this.source.window?.kind === "SESSION";
-      if (
-        position !== null && hasTombstones &&
-        clock.wallMs() - caughtUpAtMs > IDLE_MAX_MS
-      ) this.#clear();
-      const isContinued = this.#progress.position !== null;
-      const hasGap = await this.#readOn(schemas, scope, offline);
-      const mayLackDeletions = isContinued && hasTombstones &&
-        clock.wallMs() - caughtUpAtMs >= await this.#tombstoneRetentionMs() &&
-        (hasGap ||
-          offline.size === 0 && await this.#endsInGap(schemas, scope, offline));
-      if (
-        mayLackDeletions ||
-        this.#isUnchecked && offline.size === 0 && !await this.#check()
-      ) {
-        this.#clear();
-        await this.#readOn(schemas, scope, offline);
-      }
-      return offline;
+      const read = { schemas, scope, offline: new Set<string>() };
+      if (!await this.#awaitsTopic()) await this.#catchUp(read);
+      return read.offline;
     });
+  }
+
+  async #catchUp(read: Read): Promise<void> {
+    if (this.state?.kind === "changelog") {
+      this.#readChangelog ??= changelogReader(this.state.query, read.scope);
+    }
+    if (this.#wasInterrupted() || this.#wasIdleTooLong()) this.#clear();
+    const before = this.#progress;
+    const hasGap = await this.#readOn(read);
+    if (
+      await this.#mayLackDeletions(before, hasGap, read) ||
+      await this.#isOutdatedFile(read)
+    ) {
+      this.#clear();
+      await this.#readOn(read);
+    }
+  }
+
+  /** A query creates its topics when it first runs. */
+  async #awaitsTopic(): Promise<boolean> {
+    return this.state !== null && this.#progress.position === null &&
+      await this.world.cluster.topicId(this.#topic) === null;
+  }
+
+  /** Only sessions are ever deleted from a changelog. */
+  get #hasTombstones(): boolean {
+    return this.state?.kind !== "changelog" ||
+      this.source.window?.kind === "SESSION";
+  }
+
+  /** An interrupted first read has left rows of an unknown version of the topic. */
+  #wasInterrupted(): boolean {
+    return this.#progress.position === null &&
+      this.#database.tables().length > 0;
+  }
+
+  #wasIdleTooLong(): boolean {
+    const { position, caughtUpAtMs } = this.#progress;
+    return position !== null && this.#hasTombstones &&
+      this.world.clock.wallMs() - caughtUpAtMs > IDLE_MAX_MS;
+  }
+
+  /**
+   * Whether compaction may have removed tombstones that the store has not read.
+   *
+   * @param before The progress before the read.
+   * @param hasGap Whether the read has passed offsets without a record.
+   */
+  async #mayLackDeletions(
+    before: Progress,
+    hasGap: boolean,
+    read: Read,
+  ): Promise<boolean> {
+    if (before.position === null || !this.#hasTombstones) return false;
+    const idleMs = this.world.clock.wallMs() - before.caughtUpAtMs;
+    if (idleMs < await this.#tombstoneRetentionMs()) return false;
+    return hasGap || read.offline.size === 0 && await this.#endsInGap(read);
   }
 
   async #tombstoneRetentionMs(): Promise<number> {
@@ -181,14 +216,10 @@ export class TableStore {
   }
 
   /** Whether the last offsets of a partition have no record. Each such gap counts once. */
-  async #endsInGap(
-    schemas: Schemas,
-    scope: Scope,
-    offline: Set<string>,
-  ): Promise<boolean> {
+  async #endsInGap(read: Read): Promise<boolean> {
     const known = this.#checkedEnds;
     const ends = await this.world.cluster.offsets(this.#topic, "latest");
-    const hasGap = await this.#readOn(schemas, scope, offline);
+    const hasGap = await this.#readOn(read);
     const { next } = this.#progress.position!;
     this.#checkedEnds = ends;
     return hasGap ||
@@ -197,8 +228,9 @@ export class TableStore {
       );
   }
 
-  /** Whether the rows of an earlier run are still the topic's, and most of them have not expired. */
-  async #check(): Promise<boolean> {
+  /** Whether the rows of an earlier run may not be the topic's any more, or most of them have expired. It checks once. */
+  async #isOutdatedFile({ offline }: Read): Promise<boolean> {
+    if (!this.#isUnchecked || offline.size > 0) return false;
     const { cluster } = this.world;
     const { position, firstOffsets } = this.#progress;
     const { topicId, next } = position!;
@@ -212,19 +244,15 @@ export class TableStore {
           offsets[partition] - firstOffsets[partition]
         ),
       );
-    return topicId !== NO_TOPIC_ID &&
-      this.#partitions.every((partition) =>
-        next[partition] <= ends[partition]
-      ) &&
-      2 * countUpTo(starts) <= countUpTo(next);
+    const isInTopic = this.#partitions.every((partition) =>
+      next[partition] <= ends[partition]
+    );
+    const isMostlyKept = 2 * countUpTo(starts) <= countUpTo(next);
+    return topicId === NO_TOPIC_ID || !isInTopic || !isMostlyKept;
   }
 
   /** Returns whether it has passed offsets without a record, which may have been tombstones. */
-  async #readOn(
-    schemas: Schemas,
-    scope: Scope,
-    offline: Set<string>,
-  ): Promise<boolean> {
+  async #readOn({ schemas, scope, offline }: Read): Promise<boolean> {
     const { cluster, clock, databases } = this.world;
     const startMs = clock.wallMs();
     const tail = new TopicTail(
