@@ -1,8 +1,10 @@
 // A server's time as follower or observer: it connects to the leader, synchronizes with
 // its history, then logs and acknowledges proposals and applies commits.
 //
-//   FOLLOWERINFO → LEADERINFO → ACKEPOCH → DIFF | TRUNC | SNAP, PROPOSAL, COMMIT …
-//   → NEWLEADER → ACK → UPTODATE → serving
+//   discovery         FOLLOWERINFO → LEADERINFO → ACKEPOCH
+//   synchronization   DIFF | TRUNC | SNAP, PROPOSAL, COMMIT … → NEWLEADER → ACK
+//   synchronized      PROPOSAL, COMMIT … → UPTODATE
+//   broadcast         PROPOSAL, COMMIT, PING …, and clients are served
 //
 // Before NEWLEADER is acknowledged, the leader's whole history is made durable here, and
 // then the epoch: log, then epoch, then ACK. Nothing is applied before it is durable
@@ -11,7 +13,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // observed between ZooKeeper 3.8 servers.
 
-import { dropFirst } from "../../platform/base/drop_first.ts";
+import { assert } from "../../platform/base/assert.ts";
 import {
   type ClientRequest,
   nothingApplied,
@@ -40,6 +42,7 @@ import {
   PacketType,
   type QuorumPacket,
 } from "./packet_stream.ts";
+import { type Pending, PendingProposals } from "./pending_proposals.ts";
 import { reachLeader } from "./reach_leader.ts";
 import { type Member, QuorumConfig } from "./quorum_config.ts";
 import { receiveSnapshot } from "./snapshot_transfer.ts";
@@ -56,13 +59,14 @@ import { rejoinAdvice } from "../storage/corrupt_store_error.ts";
 
 const NO_ZXID = -1n;
 
-/** Proposed by the leader, and not applied yet. */
-interface Proposed {
-  readonly proposal: Proposal;
-  isDurable: boolean;
-  /** The digest of the leader's tree after this transaction, if it sent one. */
-  leaderDigest?: bigint;
-}
+/** In their order. The role can end in any phase, and then stays in it. */
+const PHASES = [
+  "discovery",
+  "synchronization",
+  "synchronized",
+  "broadcast",
+] as const;
+type Phase = typeof PHASES[number];
 
 /** Follows or observes one leader for one epoch. */
 export class LearnerRole implements Replica {
@@ -72,8 +76,6 @@ export class LearnerRole implements Replica {
   readonly #leader: Member;
   readonly #patienceMs: number;
   readonly #own = new OwnRequests();
-  /** Oldest first; of these the first `#committedCount` are committed. */
-  readonly #proposed: Proposed[] = [];
   readonly #syncs: ((outcome: Outcome) => void)[] = [];
   readonly #afterApplied: {
     readonly zxid: bigint;
@@ -82,11 +84,8 @@ export class LearnerRole implements Replica {
   readonly #touched = new Map<bigint, number>();
   readonly #revalidating = new Map<bigint, ((isAlive: boolean) => void)[]>();
   #stream: PacketStream | null = null;
-  #committedCount = 0;
-  #committedZxid: bigint;
-  #proposedZxid: bigint;
-  #isAcknowledging = false;
-  #isServing = false;
+  #phase: Phase = "discovery";
+  #pending: PendingProposals;
   /** Whether this leader's tree has replaced a diverged history, and was not yet found equal. */
   #wasReplaced = false;
   #heardMs = 0;
@@ -101,8 +100,7 @@ export class LearnerRole implements Replica {
     this.#patienceMs = patienceMs;
     this.serverId = options.selfId;
     this.role = options.configs.isObserver ? "observer" : "follower";
-    this.#committedZxid = options.store.tree.lastZxid;
-    this.#proposedZxid = options.store.lastLoggedZxid;
+    this.#pending = this.#noProposals();
   }
 
   /** The leader's id. */
@@ -123,25 +121,12 @@ export class LearnerRole implements Replica {
    */
   async run(): Promise<void> {
     try {
-      const { clock } = this.#options.host;
-      this.#heardMs = clock.monotonicMs();
-      this.#watchLeader(initLimitMs(this.#options.timing));
-      const stream = new PacketStream(
-        await reachLeader({
-          host: this.#options.host,
-          logins: this.#options.logins,
-          leader: this.#leader,
-          deadlineMs: this.#heardMs + this.#patienceMs,
-          attemptDeadlineMs: this.#heardMs +
-            connectLimitMs(this.#options, this.#patienceMs),
-          isOver: () => this.#isEnded,
-        }),
-        this.#options.metrics.packets,
-      );
-      this.#stream = stream;
-      if (this.#isEnded) throw new RoleEnd("the server is stopping");
-      const { epoch, lineage } = await this.#register(stream);
-      await this.#getInStep(stream, epoch, lineage);
+      const stream = await this.#connect();
+      const { epoch, lineage } = await this.#discover(stream);
+      this.#enter("synchronization");
+      await this.#takeHistory(stream, lineage);
+      await this.#synchronize(stream, epoch);
+      this.#enter("broadcast");
       this.#serve(epoch);
       for (;;) {
         this.#handle(this.#heard(stream.takeNow() ?? await stream.receive()));
@@ -168,7 +153,7 @@ export class LearnerRole implements Replica {
    */
   async settle(): Promise<void> {
     await this.#options.store.settled();
-    for (const { proposal } of this.#proposed.splice(0)) {
+    for (const proposal of this.#pending.takeAll()) {
       this.#options.store.apply(proposal);
     }
   }
@@ -200,8 +185,45 @@ export class LearnerRole implements Replica {
     return promise;
   }
 
+  #enter(phase: Phase): void {
+    assert(
+      PHASES.indexOf(phase) === PHASES.indexOf(this.#phase) + 1,
+      `A learner cannot go from ${this.#phase} to ${phase}`,
+    );
+    this.#phase = phase;
+  }
+
+  /** The leader relies on what is durable on a follower once that has acknowledged NEWLEADER. */
+  get #acknowledges(): boolean {
+    return this.role === "follower" &&
+      (this.#phase === "synchronized" || this.#phase === "broadcast");
+  }
+
+  #noProposals(): PendingProposals {
+    const { tree, lastLoggedZxid } = this.#options.store;
+    return new PendingProposals(tree.lastZxid, lastLoggedZxid);
+  }
+
+  async #connect(): Promise<PacketStream> {
+    const { host, logins, timing, metrics } = this.#options;
+    const startMs = this.#heardMs = host.clock.monotonicMs();
+    this.#watchLeader(initLimitMs(timing));
+    const io = await reachLeader({
+      host,
+      logins,
+      leader: this.#leader,
+      deadlineMs: startMs + this.#patienceMs,
+      attemptDeadlineMs: startMs +
+        connectLimitMs(this.#options, this.#patienceMs),
+      isOver: () => this.#isEnded,
+    });
+    this.#stream = new PacketStream(io, metrics.packets);
+    if (this.#isEnded) throw new RoleEnd("the server is stopping");
+    return this.#stream;
+  }
+
   /** @returns The leader's epoch, promised durably, and its lineage if it sends one. */
-  async #register(
+  async #discover(
     stream: PacketStream,
   ): Promise<{ epoch: bigint; lineage: Lineage | null }> {
     const { epochs, guard, selfId, store, configs } = this.#options;
@@ -250,14 +272,14 @@ export class LearnerRole implements Replica {
     return { epoch, lineage };
   }
 
-  async #getInStep(
+  /** Brings the store to the point from which the leader's proposals continue. */
+  async #takeHistory(
     stream: PacketStream,
-    epoch: bigint,
     lineage: Lineage | null,
   ): Promise<void> {
-    const { store, epochs, guard, configs } = this.#options;
+    const { store, guard } = this.#options;
     const first = await this.#receive(stream);
-    this.#tellStep(first);
+    this.#logSynchronization(first);
     switch (first.type) {
       case PacketType.diff:
         break;
@@ -271,31 +293,54 @@ export class LearnerRole implements Replica {
         throw unexpected(first, "DIFF, TRUNC or SNAP");
     }
     if (lineage !== null) await guard.enter(lineage);
-    this.#committedZxid = store.tree.lastZxid;
-    this.#proposedZxid = store.lastLoggedZxid;
+    this.#pending = this.#noProposals();
     this.#putConfig();
+  }
+
+  /** Handles the leader's packets up to UPTODATE. */
+  async #synchronize(stream: PacketStream, epoch: bigint): Promise<void> {
     let agreed: QuorumConfig | null = null;
-    for (;;) {
-      const packet = await this.#receive(stream);
+    let packet = await this.#receive(stream);
+    while (packet.type !== PacketType.upToDate) {
       if (packet.type === PacketType.newLeader) {
-        agreed = QuorumConfig.read(packet.data);
-        if (agreed !== null) await configs.see(agreed);
-        await store.settled();
-        await epochs.enter(epoch);
-        stream.send(PacketType.ack, packet.zxid);
-        this.#acknowledge(stream);
-      } else if (packet.type === PacketType.upToDate) {
-        if (epochs.current !== epoch) throw unexpected(packet, "NEWLEADER");
-        if (agreed !== null) this.#adopt(agreed);
-        stream.send(PacketType.ack, epochStart(epoch));
-        // A tree that was sent during changes already has some of them: no client may see
-        // it before all of them are applied.
-        this.#expectDigest(packet);
-        await store.durable();
-        if (this.#isEnded) throw this.#failure;
-        return;
+        agreed = await this.#acceptLeader(stream, packet, epoch);
       } else this.#handle(packet);
+      packet = await this.#receive(stream);
     }
+    if (this.#phase !== "synchronized") throw unexpected(packet, "NEWLEADER");
+    if (agreed !== null) this.#adopt(agreed);
+    stream.send(PacketType.ack, epochStart(epoch));
+    // A tree that was sent during changes already has some of them: no client may see
+    // it before all of them are applied.
+    this.#expectDigest(packet);
+    await this.#options.store.durable();
+    if (this.#isEnded) throw this.#failure;
+  }
+
+  /**
+   * Makes the history and then the epoch durable, and acknowledges NEWLEADER.
+   *
+   * @returns The configuration that the leader has sent with it.
+   */
+  async #acceptLeader(
+    stream: PacketStream,
+    newLeader: QuorumPacket,
+    epoch: bigint,
+  ): Promise<QuorumConfig | null> {
+    const { store, epochs, configs } = this.#options;
+    const agreed = QuorumConfig.read(newLeader.data);
+    if (agreed !== null) await configs.see(agreed);
+    await store.settled();
+    await epochs.enter(epoch);
+    stream.send(PacketType.ack, newLeader.zxid);
+    // A leader may send NEWLEADER twice.
+    if (this.#phase !== "synchronized") this.#enter("synchronized");
+    for (const { proposal, isDurable } of this.#pending.all) {
+      if (isDurable && this.#acknowledges) {
+        stream.send(PacketType.ack, proposal.context.zxid);
+      }
+    }
+    return agreed;
   }
 
   async #takeTree(tree: ZnodeTree): Promise<void> {
@@ -310,8 +355,9 @@ export class LearnerRole implements Replica {
   #expectDigest({ data }: QuorumPacket): void {
     if (!data?.length) return;
     const digest = decodeLong(data).value;
-    if (this.#committedCount === 0) this.#compareDigest(digest);
-    else this.#proposed[this.#committedCount - 1].leaderDigest = digest;
+    const { lastCommitted } = this.#pending;
+    if (lastCommitted === undefined) this.#compareDigest(digest);
+    else lastCommitted.leaderDigest = digest;
   }
 
   #compareDigest(digest: bigint): void {
@@ -324,10 +370,12 @@ export class LearnerRole implements Replica {
     if (reason !== null) return this.stop(new RoleEnd(reason));
     if (guard.isDifferent) return;
     this.#wasReplaced = false;
-    if (this.#isServing) this.#stream?.send(PacketType.digestMatch, NO_ZXID);
+    if (this.#phase === "broadcast") {
+      this.#stream?.send(PacketType.digestMatch, NO_ZXID);
+    }
   }
 
-  #tellStep({ type, zxid }: QuorumPacket): void {
+  #logSynchronization({ type, zxid }: QuorumPacket): void {
     const { logger, store } = this.#options;
     const name = Object.entries(PacketType).find(([, each]) => each === type);
     logger(
@@ -337,26 +385,16 @@ export class LearnerRole implements Replica {
     );
   }
 
-  /** From here on the leader relies on what is durable here. */
-  #acknowledge(stream: PacketStream): void {
-    this.#isAcknowledging = this.role === "follower";
-    if (!this.#isAcknowledging) return;
-    for (const { proposal, isDurable } of this.#proposed) {
-      if (isDurable) stream.send(PacketType.ack, proposal.context.zxid);
-    }
-  }
-
   #serve(epoch: bigint): void {
     const { store, timing, serving } = this.#options;
     this.#cancelWatch();
     this.#watchLeader(syncLimitMs(timing));
     // Clients may have seen the new epoch at another server.
     if (
-      store.tree.lastZxid < epochStart(epoch) && this.#proposed.length === 0
+      store.tree.lastZxid < epochStart(epoch) && this.#pending.all.length === 0
     ) {
       store.tree.restoreZxid(epochStart(epoch));
     }
-    this.#isServing = true;
     serving(this, epoch);
   }
 
@@ -398,27 +436,15 @@ export class LearnerRole implements Replica {
 
   #propose(proposal: Proposal): void {
     const { zxid } = proposal.context;
-    const isFirst = (zxid & 0xffffffffn) === 1n &&
-      (zxid >> 32n) > (this.#proposedZxid >> 32n);
-    const isNext = isFirst || zxid === this.#proposedZxid + 1n;
-    if (!isNext) {
-      throw new RoleEnd(
-        `the leader proposes 0x${zxid.toString(16)} after 0x${
-          this.#proposedZxid.toString(16)
-        }`,
-      );
-    }
-    this.#proposedZxid = zxid;
+    const pending = this.#pending.add(proposal);
     const config = proposal.txn.kind === "reconfig"
       ? QuorumConfig.read(proposal.txn.data)
       : null;
     const seen = config === null ? null : this.#options.configs.see(config);
-    const proposed: Proposed = { proposal, isDurable: false };
-    this.#proposed.push(proposed);
     const durable = () => {
-      proposed.isDurable = true;
+      pending.isDurable = true;
       if (this.#isEnded) return;
-      if (this.#isAcknowledging) this.#stream?.send(PacketType.ack, zxid);
+      if (this.#acknowledges) this.#stream?.send(PacketType.ack, zxid);
       this.#applyReady();
     };
     const logged = seen === null
@@ -429,27 +455,16 @@ export class LearnerRole implements Replica {
   }
 
   #commit(zxid: bigint): void {
-    const next = this.#proposed.at(this.#committedCount);
-    if (next?.proposal.context.zxid !== zxid) {
-      throw new RoleEnd(
-        `the leader commits 0x${
-          zxid.toString(16)
-        }, which is not the next that it proposed`,
-      );
-    }
-    this.#committedCount++;
-    this.#committedZxid = zxid;
+    this.#pending.commit(zxid);
     this.#applyReady();
   }
 
   /** Commits a reconfiguration, and activates it. */
   #activate(zxid: bigint, leaderId: bigint): void {
     const { configs } = this.#options;
-    const txn = this.#proposed.at(this.#committedCount)?.proposal.txn;
-    this.#commit(zxid);
-    const config = txn?.kind === "reconfig"
-      ? QuorumConfig.read(txn.data)
-      : null;
+    const { txn } = this.#pending.commit(zxid);
+    this.#applyReady();
+    const config = txn.kind === "reconfig" ? QuorumConfig.read(txn.data) : null;
     if (config === null || !configs.activate(config)) return;
     const leader = Number(leaderId);
     if (leader === this.#leader.id && !this.#hasOtherRole()) return;
@@ -485,35 +500,28 @@ export class LearnerRole implements Replica {
   }
 
   #applyReady(): void {
-    let count = 0;
-    while (count < this.#committedCount && this.#proposed[count].isDurable) {
-      const { proposal, leaderDigest } = this.#proposed[count++];
-      this.#apply(proposal);
-      if (leaderDigest !== undefined) this.#compareDigest(leaderDigest);
-    }
-    if (count === 0) return;
-    dropFirst(this.#proposed, count);
-    this.#committedCount -= count;
+    this.#pending.applyReady((pending) => this.#apply(pending));
     while (
       this.#afterApplied.length > 0 &&
       this.#afterApplied[0].zxid <= this.tree.lastZxid
     ) this.#afterApplied.shift()!.run();
   }
 
-  #apply(proposal: Proposal): void {
+  #apply({ proposal, leaderDigest }: Pending): void {
     const { context, txn } = proposal;
     const applied = this.#options.store.apply(proposal);
-    if (!this.#isServing) return;
-    this.#options.events.applied(context, txn, applied);
-    const done = this.#own.take(context, txn);
-    done?.(outcomeOf(context, txn, applied));
+    if (this.#phase === "broadcast") {
+      this.#options.events.applied(context, txn, applied);
+      this.#own.take(context, txn)?.(outcomeOf(context, txn, applied));
+    }
+    if (leaderDigest !== undefined) this.#compareDigest(leaderDigest);
   }
 
   /** Everything committed before the leader's response must be applied here first. */
   #synced(): void {
     const done = this.#syncs.shift();
     if (done === undefined) return;
-    const zxid = this.#committedZxid;
+    const zxid = this.#pending.committedZxid;
     const run = () => done(nothingApplied(this.tree.lastZxid));
     if (zxid <= this.tree.lastZxid) run();
     else this.#afterApplied.push({ zxid, run });
