@@ -35,6 +35,8 @@ Deno.test("no format of rows sends control characters to a terminal", () =>
       ...["table", "csv", "raw-csv", "json", "ndjson", "TABULAR"].map((
         format,
       ) => `sql --until-end -o ${format}`),
+      "consume t --until-end",
+      "consume t --last 1 -f %k%v{json}%h{%k=%v}",
       "offset export --all-groups",
       "export --only acls",
       "top --once --interval 100ms --view groups",
@@ -60,6 +62,11 @@ Deno.test("no format of rows sends control characters to a terminal", () =>
         equal(JSON.parse(stdout).value, ODD);
       }
     }
+    equal(await cluster.kq("consume t --until-end"), `${ODD}\n`);
+    const colored = await cluster.attempt("consume t -n 1 -f \\x1b[1m%V", {
+      process: new FakeProcess({ stdoutIsTerminal: true }),
+    });
+    equal(colored.stdout, "\x1b[1m21");
   }));
 
 Deno.test("consume -o csv keeps its bytes in a pipe, and warns once of formulas", () =>

@@ -266,7 +266,7 @@ Deno.test("with an application's client file, no reading command changes the clu
       const { exitCode, stderr } = await attemptCase(
         cluster,
         { ...each, line },
-        // A piped `consume` is a job, which commits.
+        // A piped `consume` would need --commit or --no-commit.
         {
           settings,
           process: new FakeProcess({

@@ -91,6 +91,27 @@ Deno.test("formats of kcat and Kafka print null, headers and timestamps as those
     }
   }));
 
+Deno.test("kcat's and rpk's spellings split lines as those tools do", () =>
+  withBrokers(1, async ({ zk: { host }, bootstrap }) => {
+    const env = { KQ_BOOTSTRAP_SERVER: bootstrap };
+    const kq = async (line: string, stdin = ""): Promise<string> =>
+      (await runCommand(line.split(" "), { host, env, stdin })).stdout;
+    for (
+      const [index, [line, records]] of [
+        ["-P -t", "~=a:1\r|~=:2|~=b:|~=c|"],
+        ["-P -K: -t", "a=1\r|=2|b=|~=c|"],
+        ["-P -Z -K: -t", "a=1\r|~=2|b=~|~=c|"],
+        ["topic produce", "~=a:1\r|~=|~=:2|~=b:|~=c|~=|"],
+      ].entries()
+    ) {
+      await kq(`${line} t${index}`, "a:1\r\n\n:2\nb:\nc\n\n");
+      equal(
+        await kq(`consume t${index} --until-end -f %k{or[~]}=%v{or[~]}|`),
+        records,
+      );
+    }
+  }));
+
 const SEEK = "group seek billing --to start --topics orders --allow-new-topics";
 
 Deno.test("a translation keeps kq's confirmations and previews", () =>
@@ -159,6 +180,11 @@ const ERRORS: readonly (readonly [line: string, fix: RegExp])[] = [
   ["topic produce t -k a", /in rpk .* write --key or --key-separator/],
   ["topic produce t -H a:b=c", /-H KEY=VALUE/],
   ["topic produce t --key k -Z", /omit -Z for values/],
+  ["topic produce t -f %t:%v\\n", /once for each topic/],
+  ["topic produce t -p 0 -f %p:%v\\n", /kq produce without -p/],
+  ["topic produce t --key k -f %k:%v\\n", /omit --key/],
+  ["topic produce t -f %v{json}", /rpk compacts/],
+  ["-C -t t -X group.id=g", /only with -G or -o stored/],
   ["topic consume -r ord", /kq consume -r, with \.\*/],
   ["consume t --follow -n 5", /--from-offset -N/],
   ["consume t --follow --tail 5", /--from-offset -N/],

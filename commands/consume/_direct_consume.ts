@@ -50,7 +50,8 @@ export async function readDirectly(
     );
   if (!config.has("max.poll.records")) {
     // A short read does not decode thousands of records that it will not print.
-    const neededCount = search === null && !flags["by-time"]
+    const neededCount = search === null && job.times === null &&
+        !flags["by-time"]
       ? Math.max(countMax, 1)
       : Infinity;
     config.set("max.poll.records", `${Math.min(POLL_RECORDS, neededCount)}`);
@@ -123,6 +124,7 @@ export async function readDirectly(
         ? parquet ?? printer
         : newestPrinter(parquet ?? printer, flags.last),
       isByTime,
+      times: job.times,
       search,
       decoder,
       countMax,

@@ -36,13 +36,13 @@ export const FLAGS = {
     kind: "text",
     value: "TIME",
     doc:
-      "Start at this time, such as 2h or 2026-12-17T03:00:00Z; same as --from-offset @TIME",
+      "Only records with this timestamp or a later one, such as 2h or 2026-12-17T03:00:00Z",
   },
   until: {
     kind: "text",
     value: "TIME",
     hint: "to stop at the end offsets, use --until-end",
-    doc: "Stop at this time; same as --to-offset @TIME",
+    doc: "Only records with an earlier timestamp; stops at the end offsets",
   },
   "from-beginning": { kind: "switch", doc: "Start at the earliest offset" },
   "until-end": {
@@ -115,8 +115,7 @@ export const FLAGS = {
   },
   commit: {
     kind: "switch",
-    doc:
-      "Join the group in the client file and commit, whether the command is typed or in a script",
+    doc: "Join the group in the client file, and commit what was printed",
   },
   "no-commit": {
     kind: "switch",
@@ -130,8 +129,8 @@ export const FLAGS = {
     kind: "choice",
     of: ["read_uncommitted", "read_committed"],
     doc:
-      "Whether to read open and aborted transactions; if not, a read with an end " +
-      "waits for open ones for --timeout, and then exits with 5",
+      "With read_committed (default), a read with an end waits for open transactions " +
+      "for --timeout, and then exits with 5; read_uncommitted also prints open and aborted ones",
   },
   format: {
     kind: "text",
@@ -156,9 +155,9 @@ export const FLAGS = {
   ...parquetFlags,
   decode: {
     kind: "text",
-    value: "value|key|both|auto",
+    value: "value|key|both|auto|none",
     doc:
-      "Decode Avro, Protobuf, JSON Schema or __consumer_offsets to JSON; auto decodes only schemas, and skips what it cannot decode",
+      "Decode Avro, Protobuf, JSON Schema or __consumer_offsets to JSON; auto decodes only schemas, and skips what it cannot decode; with none, a search compares the stored bytes",
   },
   "key-type": {
     kind: "choice",
@@ -202,32 +201,13 @@ export function summaryFlag(flags: ConsumeFlags): string | null {
   throw new UsageError(`${name} and ${conflict[0]} are mutually exclusive`);
 }
 
-/** Turns `--since` and `--until` into offsets. @throws {UsageError} If another flag sets the same bound. */
-export function withTimeRange(flags: ConsumeFlags): ConsumeFlags {
-  const { since, until } = flags;
-  const conflict = Object.entries({
-    "--since and --from-offset": since !== undefined &&
-      flags["from-offset"] !== undefined,
-    "--since and --from-beginning": since !== undefined &&
-      flags["from-beginning"],
-    "--until and --to-offset": until !== undefined &&
-      flags["to-offset"] !== undefined,
-  }).find(([, isGiven]) => isGiven);
-  if (conflict !== undefined) {
-    throw new UsageError(`${conflict[0]} are mutually exclusive`);
-  }
-  const offsetOf = (time: string | undefined) => time?.replace(/^@?/, "@");
-  return {
-    ...flags,
-    "from-offset": offsetOf(since) ?? flags["from-offset"],
-    "to-offset": offsetOf(until) ?? flags["to-offset"],
-  };
-}
-
 export function startText(flags: {
   readonly "from-offset": string | undefined;
   readonly "from-beginning": boolean;
+  readonly since: string | undefined;
 }): string | undefined {
+  // Every record before this offset is older.
+  if (flags.since !== undefined) return flags.since.replace(/^@?/, "@");
   if (flags["from-offset"] === undefined) {
     return flags["from-beginning"] ? "earliest" : undefined;
   }

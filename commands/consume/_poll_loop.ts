@@ -12,7 +12,7 @@ import {
 import type { Reading } from "../../core/tools/records/read_plan.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 import type { RecordDecoder } from "../../core/tools/registry/record_decoder.ts";
-import type { RecordSearch } from "../../core/tools/records/record_search.ts";
+import type { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import type { WaitLimits } from "../../core/tools/connection/wait_reporter.ts";
 import {
   type MissingRange,
@@ -30,6 +30,7 @@ import { Turn } from "../../core/platform/host/turns.ts";
 import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
 import { ByTime } from "./_by_time.ts";
 import { ChunkCursor } from "./_chunk_cursor.ts";
+import type { TimeRange } from "./_time_range.ts";
 
 interface ReadingLoop {
   readonly consumer: Consumer;
@@ -42,6 +43,8 @@ interface ReadingLoop {
   readonly printer: RecordPrinter;
   /** Merges the partitions by timestamp. All readings have an end. */
   readonly isByTime: boolean;
+  /** Records with other timestamps are skipped. */
+  readonly times: TimeRange | null;
   /** Selects the records to print; without it, all are printed. */
   readonly search?: RecordSearch | null;
   /** Applied before the search. */
@@ -174,7 +177,7 @@ function follow(
 /** @returns How many records were printed. */
 async function print(
   chunk: RecordChunk,
-  { printer, search, decoder }: ReadingLoop,
+  { printer, times, search, decoder }: ReadingLoop,
   countMax: number,
   byTime: ByTime | null,
 ): Promise<number> {
@@ -183,13 +186,23 @@ async function print(
   let count = 0, index = 0;
   for (; index < records.length; index++) {
     if (count >= countMax || search?.isSpent) break;
+    if (times !== null) {
+      const { timestampMs } = records[index];
+      if (timestampMs < times.sinceMs || timestampMs >= times.untilMs) {
+        search?.skip();
+        continue;
+      }
+    }
     let printed = cursor.at(index);
     const encoded = printed;
     if (decoder) {
       const decoded = decoder.decode(printed);
       printed = decoded instanceof Promise ? await decoded : decoded;
     }
-    if (search?.finds(printed, decoder?.omittedIn(encoded)) === false) continue;
+    if (search) {
+      const found = search.finds(encoded, printed, decoder?.omittedIn(encoded));
+      if (found === false || found !== true && !await found) continue;
+    }
     const wait = printer.print(printed);
     if (wait !== undefined) await wait;
     count++;

@@ -8,7 +8,10 @@ import {
   jsonRecordWriter,
   recordToJson,
 } from "../../core/tools/cli/formats/record_json.ts";
-import { recordWriter } from "../../core/tools/cli/formats/record_writer.ts";
+import {
+  recordWriter,
+  terminalRecordWriter,
+} from "../../core/tools/cli/formats/record_writer.ts";
 import {
   cellText,
   inertCell,
@@ -60,7 +63,9 @@ export function recordPrinter(
   switch (output) {
     case "text":
     case "name": {
-      const write = recordWriter(output === "name" ? "%t:%p:%o\\n" : format);
+      const write = (out.isTerminal ? terminalRecordWriter : recordWriter)(
+        output === "name" ? "%t:%p:%o\\n" : format,
+      );
       return printer((record) => {
         write(out.buffer, record);
         return out.sendIfFull();

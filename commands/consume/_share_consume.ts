@@ -52,6 +52,8 @@ export async function readAsShareGroup(
 ): Promise<number> {
   const { isIdle } = await printShareRecords(context, {
     ...request,
+    skipsAborted: true,
+    watchesPipe: true,
     print: async (record) => {
       await printer.print(record);
       return "accept";

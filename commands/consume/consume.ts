@@ -3,7 +3,7 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { withBackupSource } from "../../core/tools/backup/backup_source.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
-import { FLAGS, withTimeRange } from "./_flags.ts";
+import { FLAGS } from "./_flags.ts";
 import { anyOf, chosenPartitions } from "./_topic_choice.ts";
 import { type ReadJob, readJob } from "./_read_job.ts";
 import { readDirectly } from "./_direct_consume.ts";
@@ -19,21 +19,26 @@ export default withBackupSource(command({
     offset or timestamp with == != < <= > >= contains, combined by and, or, not. Quote a number to
     compare it as text: key == 1.1 also matches 1.10, key == "1.1" does not.
 
-    With --group, offsets are committed after their records are written, so that each is printed at
-    least once. TOPIC:N reads for a group without joining it. A group.id in --command-config acts as
-    --group, except in a typed command, with output
-    to a terminal, with a start offset, --last, --count or a search, or if another
-    program has members in the group. With enable.auto.commit=false, the command neither joins nor
-    commits. --commit and --no-commit override these rules: pass one of them in a script.
+    A search decodes keys and values that have a schema, and fails if it cannot. It prints the stored
+    bytes, unless you pass --decode.
 
-    --last compares the last N records of each partition. With a search or an offset range, it
+    --since and --until test each record's timestamp, so they read to the end of each partition.
+    --from-offset @TIME and --to-offset @TIME are offsets, and read only the records between them.
+
+    With --group, an offset is committed after its record has been written to a file or read from
+    the pipe, so that each is printed at least once. TOPIC:N reads for a group without joining it.
+    With a group.id in --command-config, a terminal only reads, and a pipe or a file needs --commit
+    or --no-commit. enable.auto.commit=false acts as --no-commit.
+
+    --last compares the last N records of each partition. With a search or a range, it
     compares all records that match.
 
-    If no broker responds for --timeout, or no schema registry, the command fails. To read through a
-    restart of the only broker, pass a longer time, such as --timeout 5m.
+    A read without an end waits through an outage of the brokers or the schema registry, unless you
+    pass --timeout.
 
     With --share, a new group starts at the end. --from-beginning sets the group's
-    share.auto.offset.reset=earliest, and --until-end waits until the group has no lag.`,
+    share.auto.offset.reset=earliest, and --until-end waits until the group has no lag. A group
+    without share.isolation.level gets read_committed.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -57,11 +62,11 @@ export default withBackupSource(command({
     "kq consume word-counts --value-type long -f '%k %v\\n'",
     "kq consume orders --group billing",
     "kq consume emails --share --group mailers -n 10",
-    "kq consume orders --isolation-level read_committed --until-end",
+    "kq consume orders --isolation-level read_uncommitted --until-end",
   ],
   finishesItself: true,
   run: async (context, { flags, args }) => {
-    const job = await readJob(context, withTimeRange(flags), args);
+    const job = await readJob(context, flags, args);
     if (!job.commits || job.group === undefined) {
       return await readDirectly(context, job);
     }
@@ -111,8 +116,6 @@ async function joinGroup(
     ...expressions,
     startFlag: flags["from-beginning"]
       ? "--from-beginning"
-      : flags.since !== undefined
-      ? "--since"
       : flags["from-offset"] === undefined
       ? null
       : "--from-offset",

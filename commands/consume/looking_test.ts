@@ -1,7 +1,6 @@
 // Looking at a topic: with an application's client file, counting, and the newest records.
 
 import { equal, match } from "node:assert/strict";
-import { createGroupConsumer } from "../../core/client/group_consumer.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
 
@@ -44,7 +43,12 @@ Deno.test("consume commits only when asked to, and says what it chose", () =>
       "c",
       /not using group app/,
     );
-    await expect("--from-beginning --until-end", app, "abc", /^not using.*\n$/);
+    await expect(
+      "--from-beginning --until-end --no-commit",
+      app,
+      "abc",
+      /^not using.*\n$/,
+    );
     await expect("--count", app, "3", /group app from the client file\n$/);
     await expect("-g app -n 1", [off], "b", /enable.auto.commit=false/);
     await expect(`-g app --count -X ${off}`, [], "2", /without joining/);
@@ -71,60 +75,32 @@ Deno.test("consume commits only when asked to, and says what it chose", () =>
     );
   }));
 
-Deno.test("a job commits for the group in its client file, unless another program is a member", () =>
-  CommandCluster.run(async (cluster) => {
-    await cluster.kq("topic create t other -p 1");
-    await cluster.kq("produce t", "a\nb\nc\n");
-    const job = () =>
-      cluster.attempt("consume t -n 1 --timeout=1m", {
-        settings: ["group.id=job", "client.id=export"],
-      });
-    match(
-      (await job()).stderr,
-      /reading as group job from the client file, and committing/,
-    );
-    const application = createGroupConsumer(cluster.terminal.host, {
-      "bootstrap.servers": "b1:9092",
-      "group.id": "job",
-      "client.id": "export",
-    });
-    application.subscribe(["other"]);
-    await application.poll(5000);
-    match((await job()).stderr, /another program has live members/);
-    await application.close();
-    for (const [clientId, value] of [["export", "b\n"], ["kq", "c\n"]]) {
-      const stop = cluster.startInBackground(
-        `consume other -g job -X client.id=${clientId}`,
-      );
-      await cluster.sleep(1000);
-      const { stdout, stderr } = await job();
-      await stop();
-      equal(stdout, value, stderr);
-    }
-    match(await cluster.kq("offset export job"), /^t,0,3$/m);
-  }));
-
-Deno.test("--commit and --no-commit replace the guess", () =>
+Deno.test("a pipe or a file needs --commit or --no-commit for the group in a client file", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.fill("t");
+    await cluster.kq("offset seek app t:0 0 --execute");
     for (
-      const [flags, value, offset] of [
-        ["--commit", "a", 1],
-        ["--no-commit", "b", 1],
-        ["--no-commit --group app", "b", 1],
-        [
-          "--commit --from-beginning -X enable.auto.commit=false",
-          "b",
-          2,
-        ],
+      const [flags, stdout, offset] of [
+        ["", "", 0],
+        ["--from-beginning", "", 0],
+        ["--commit", "a\n", 1],
+        ["--no-commit", "b\n", 1],
+        ["--no-commit --group app", "b\n", 1],
+        ["--commit --from-beginning -X enable.auto.commit=false", "b\n", 2],
       ] as const
     ) {
-      const { stdout } = await cluster.attempt(`consume t:0 -n 1 ${flags}`, {
+      const result = await cluster.attempt(`consume t:0 -n 1 ${flags}`.trim(), {
         settings: ["group.id=app"],
       });
-      equal(stdout, `${value}\n`, flags);
+      equal(result.stdout, stdout, flags);
+      equal(result.exitCode, stdout === "" ? 2 : 0, flags);
+      if (stdout === "") match(result.stderr, /add --commit .* or --no-commit/);
       equal(await cluster.kq("offset export app"), `t,0,${offset}\n`, flags);
     }
+    const shared = await cluster.attempt("consume t --share", {
+      settings: ["group.id=queue"],
+    });
+    match(shared.stderr, /would acknowledge .* add --commit/);
     for (
       const flags of [
         "--commit",
@@ -135,6 +111,41 @@ Deno.test("--commit and --no-commit replace the guess", () =>
     ) {
       equal((await cluster.attempt(`consume t ${flags}`)).exitCode, 2, flags);
     }
+  }));
+
+Deno.test("a group gets again what was still in the pipe when its reader left", () =>
+  CommandCluster.run(async (cluster) => {
+    for (
+      const [topic, mode] of [["t", ""], ["q", " --share --from-beginning"]]
+    ) {
+      await cluster.kq(`topic create ${topic} -p 1`);
+      await cluster.kq(`produce ${topic}`, "a\n");
+      const line = `consume ${topic} -g of-${topic}${mode}`;
+      const process = new FakeProcess();
+      process.stdoutTakenBytes = "a\n".length;
+      const reading = cluster.attempt(line, { process });
+      await cluster.sleep(10_000);
+      await cluster.kq(`produce ${topic}`, "b\nc\n");
+      // Several commit intervals pass.
+      await cluster.sleep(12_000);
+      process.loseReader();
+      match((await reading).stdout, /^a\nb\n/);
+      equal(await cluster.kq(`${line} --until-end`), "b\nc\n");
+    }
+  }));
+
+Deno.test("a read with an end commits once a slow reader has emptied the pipe", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.fill("t");
+    const process = new FakeProcess();
+    process.stdoutTakenBytes = 0;
+    const reading = cluster.attempt("consume t:0 -g app --until-end", {
+      process,
+    });
+    await cluster.sleep(20_000);
+    process.stdoutTakenBytes = Infinity;
+    equal((await reading).exitCode, 0);
+    equal(await cluster.kq("offset export app"), "t,0,3\n");
   }));
 
 Deno.test("--count and --last cover the whole topic", () =>

@@ -7,7 +7,10 @@ import {
   type ReadChunk,
 } from "../../core/tools/cli/formats/byte_scanner.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { lineEndsOf } from "../../core/tools/cli/formats/line_record.ts";
+import {
+  lineEndsOf,
+  plainLineParser,
+} from "../../core/tools/cli/formats/line_record.ts";
 import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import { recordFromJson } from "../../core/tools/cli/formats/record_json.ts";
 import {
@@ -16,6 +19,7 @@ import {
   parseRecordFormat,
 } from "../../core/tools/cli/formats/record_format.ts";
 import { recordReader } from "../../core/tools/cli/formats/record_reader.ts";
+import { NO_HEADERS } from "../../core/platform/record/record.ts";
 import { textStream } from "../../core/tools/cli/formats/text_stream.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type File, HostError } from "../../core/platform/host/host.ts";
@@ -32,7 +36,7 @@ import type { TopicLimit } from "../../core/tools/records/bulk_producer.ts";
 import { inputLimit } from "../../core/tools/records/input_limit.ts";
 
 export interface SourceOptions {
-  readonly input: "text" | "ndjson";
+  readonly input: "text" | "ndjson" | "kcat";
   readonly format: string | undefined;
   /** Separates the key and the value in a line. */
   readonly separator: string | undefined;
@@ -40,6 +44,10 @@ export interface SourceOptions {
   readonly isSingleTombstone: boolean;
   /** Only `\n` ends a line; `\r` and a byte order mark are data. */
   readonly isExact: boolean;
+  /** `--tombstone` */
+  readonly isEmptyNull: boolean;
+  /** Each value is JSON for a schema, so a blank line cannot be one. */
+  readonly isEncoded: boolean;
   /** `max.request.size`: no record can be larger. */
   readonly recordBytesMax: number;
   /** See `inputLimit`. */
@@ -74,11 +82,16 @@ export function recordSources(
   if (options.format !== undefined && separator !== undefined) {
     throw new UsageError("--format and -k are mutually exclusive");
   }
+  if (input === "kcat" && options.format !== undefined) {
+    throw new UsageError("-i kcat and --format are mutually exclusive");
+  }
   if (separator === "") throw new UsageError("-k: expected a separator");
   const format = options.format ??
     (separator === undefined ? "%v\\n" : `%k${escaped(separator)}%v\\n`);
   const sourceOf = input === "ndjson"
     ? jsonSources(options)
+    : input === "kcat"
+    ? kcatSources(format, options)
     : textSources(format, options);
   return isSingleTombstone ? single() : opened(context, files, sourceOf);
 }
@@ -91,6 +104,26 @@ function jsonSources(
   const limit = inputLimit(recordBytesMax, ["json"], findTopicLimit);
   return (read) =>
     new LineReader(new ByteScanner(textStream(read, "any"), limit), jsonLine);
+}
+
+function kcatSources(format: string, options: SourceOptions): OpenSource {
+  const { recordBytesMax, findTopicLimit, isEmptyNull } = options;
+  const parts = parseRecordFormat(format), parse = plainLineParser(parts);
+  if (parse === null) throw new UsageError("-k: expected a separator");
+  const limit = inputLimit(
+    recordBytesMax,
+    parts.flatMap(formsOf),
+    findTopicLimit,
+  );
+  return (read) =>
+    new LineReader(new ByteScanner(read, limit), (line) => {
+      if (line.start === line.end) return null;
+      const record = parse(line) ??
+        { key: null, value: partOf(line, line.start), headers: NO_HEADERS };
+      return isEmptyNull && record.key?.length === 0
+        ? { ...record, key: null }
+        : record;
+    });
 }
 
 function textSources(format: string, options: SourceOptions): OpenSource {
@@ -106,7 +139,8 @@ function textSources(format: string, options: SourceOptions): OpenSource {
   const open = (read: ReadChunk) => {
     const text = lineEnds === null ? read : textStream(read, lineEnds);
     return recordReader(format, new ByteScanner(text, limit), {
-      skipsBlankLines: options.separator !== undefined,
+      skipsBlankLines: options.separator !== undefined ||
+        options.isEncoded && !options.isEmptyNull,
       firstLineHint: options.separator === undefined
         ? ""
         : "; -k names the separator between key and value, and --key sets one key for all records",

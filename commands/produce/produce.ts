@@ -108,9 +108,10 @@ const FLAGS = {
   input: {
     kind: "choice",
     short: "i",
-    of: ["text", "ndjson"],
+    of: ["text", "ndjson", "kcat"],
     default: "text",
-    doc: "Input format",
+    doc:
+      "Input format; kcat skips empty lines, keeps \\r, and sends a null key for a line without the separator, or with -Z for an empty key",
   },
   format: {
     kind: "text",
@@ -256,6 +257,8 @@ export default command({
       separator: flags["key-separator"],
       isSingleTombstone,
       isExact: flags.exact,
+      isEmptyNull: flags.tombstone,
+      isEncoded,
       recordBytesMax: recordBytesMaxOf(config),
       findTopicLimit: async () =>
         isEncoded ? null : await uncompressedLimit(context, config, topic),

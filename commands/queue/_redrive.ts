@@ -12,10 +12,9 @@ import { type Bounds, boundsOf } from "../../core/tools/groups/groups.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
-import type { Condition } from "../../core/tools/cli/expressions/record_condition.ts";
+import type { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import type { TopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
-import { RecordFields } from "../../core/tools/cli/formats/record_fields.ts";
 import type { Row } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
@@ -53,7 +52,7 @@ interface RedriveOptions extends NamedSources {
   /** `null` in a dry run. */
   readonly producer: Producer | null;
 
-  readonly conditions: readonly Condition[];
+  readonly search: RecordSearch;
   readonly target: string | undefined;
   /** Only the record at this offset. */
   readonly offset: number | undefined;
@@ -224,8 +223,7 @@ export class Redrive {
   async #choose(
     letter: PrintedRecord,
   ): Promise<Pick<Chosen, "source" | "restored"> | null> {
-    const { groups, conditions, originals, target, sourceTopics } =
-      this.#options;
+    const { groups, search, originals, target, sourceTopics } = this.#options;
     const source = deadLetterSource(letter.headers) ??
       librarySource(letter.headers);
     if (groups.length > 0 && !groups.includes(source?.group ?? "")) {
@@ -244,14 +242,14 @@ export class Redrive {
       : isSelfContained
       ? copyIn(letter, source)
       : null;
-    const fields = new RecordFields(
+    const isFound = await search.finds(
       restored === null ? letter : {
         ...letter,
         ...restored,
         headers: [...restored.headers, ...letter.headers],
       },
     );
-    if (!conditions.every((condition) => condition(fields))) return null;
+    if (!isFound) return null;
     if (isSelfContained && restored !== null) return { source, restored };
     if (source === null) {
       return this.#fail(

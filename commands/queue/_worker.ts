@@ -39,6 +39,8 @@ interface WorkerOptions {
   readonly jobTimeoutMs: number | null;
   readonly jobsMax: number;
   readonly untilEmpty: boolean;
+  /** Whether the user has accepted that failed jobs are discarded. */
+  readonly mayDiscard: boolean;
   /** @throws {HostError} If the job cannot be started. */
   readonly startJob: (record: ShareRecord) => Job;
 }
@@ -130,7 +132,9 @@ export class Worker {
       ) +
         (unconfirmed === 0 ? "" : `, ${unconfirmed} not confirmed`),
     );
-    const lostCount = this.#discardedCount + this.#maybeDiscarded.size;
+    const lostCount = this.#options.mayDiscard
+      ? 0
+      : this.#discardedCount + this.#maybeDiscarded.size;
     if (lostCount > 0) {
       const were = lostCount === 1 ? "was" : "were";
       const advice = this.#hasUnknownFates

@@ -219,6 +219,7 @@ scenario(
 scenario(
   "queue work stops on a broken script, and fails if records are discarded",
   async (scene) => {
+    await scene.kq("offset seek g t 0 --share --execute");
     await scene.kq("config set group g share.delivery.count.limit=2");
     const work =
       "queue work t -g g --from-beginning --until-empty --max-backoff 1s";
@@ -244,6 +245,7 @@ scenario(
 scenario(
   "queue work does not claim a loss if it cannot read the group's settings",
   async (scene) => {
+    await scene.kq("offset seek g t 0 --share --execute");
     await scene.kq(
       "config set group g errors.deadletterqueue.topic.name=dlq.t share.auto.offset.reset=earliest",
     );
@@ -260,6 +262,7 @@ scenario(
 scenario(
   "queue work fails if the release of a last attempt is not confirmed",
   async (scene) => {
+    await scene.kq("offset seek g t 0 --share --execute");
     await scene.kq("config set group g share.delivery.count.limit=2");
     const work = "queue work t -g g --from-beginning -n 1";
     await scene.kq(work, "", "exit 1");
@@ -336,11 +339,7 @@ scenario(
 scenario(
   "group describe, wait group and doctor report discarded and expired records",
   async (scene) => {
-    await scene.attempt(
-      "queue work t -g g --from-beginning -n 1",
-      "",
-      "exit 65",
-    );
+    await scene.kq("queue work t -g g --discard -n 1", "", "exit 65");
     await scene.kq("topic purge t --all --yes");
     const [group] = JSON.parse(await scene.kq("group describe g -o json"));
     deepEqual([group.lag, group.inFlight, group.discarded, group.expired], [
@@ -433,8 +432,9 @@ scenario(
 );
 
 scenario(
-  "isolation.level=read_committed is rejected unless the share group has it",
+  "isolation.level=read_committed is rejected if the share group has another level",
   async (scene) => {
+    await scene.kq("config set group g share.isolation.level=read_uncommitted");
     const flags =
       "t -g g --from-beginning -n 1 -X isolation.level=read_committed";
     for (

@@ -6,12 +6,11 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { REDRIVE_GROUP } from "../../core/tools/queues/dead_letters.ts";
 import { command } from "../../core/tools/cli/command.ts";
-import { clientConfig } from "../../core/tools/cli/connection.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
-  type Condition,
-  parseCondition,
-} from "../../core/tools/cli/expressions/record_condition.ts";
+  clientConfig,
+  DEFAULT_TIMEOUT_MS,
+} from "../../core/tools/cli/connection.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   checkTopicName,
   parseTopicSpec,
@@ -22,7 +21,8 @@ import { createConsumer } from "../../core/client/consumer.ts";
 import { createProducer } from "../../core/client/producer.ts";
 import { Originals } from "./_originals.ts";
 import { Redrive } from "./_redrive.ts";
-import { TextSearch } from "../../core/tools/cli/formats/text_search.ts";
+import { RecordSearch } from "../../core/tools/registry/record_search.ts";
+import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 
 /** The default `buffer.memory`. The topic has accepted these records before, so its limit should decide. */
@@ -73,6 +73,13 @@ export default command({
       doc:
         "Only records whose key, value or headers contain this text (case-insensitive)",
     },
+    decode: {
+      kind: "choice",
+      of: ["auto", "none"],
+      doc:
+        "With none, --where and --grep compare the stored bytes of records that have a schema",
+    },
+    ...registryFlags,
     offset: {
       kind: "whole",
       min: 0,
@@ -141,14 +148,13 @@ export default command({
     if (flags.untracked) {
       warnIgnored(context, flags, ["progress-group"], "with --untracked");
     }
-    const conditions = [
-      ...flags.grep.map((text) => new TextSearch(text)).map(
-        (text): Condition => (fields) => fields.mentions(text),
-      ),
-      ...flags.where.map((text) => parseCondition(text, host.clock.wallMs())),
-    ];
     const config = await clientConfig(context, flags);
     config.delete("group.id");
+    const search = new RecordSearch(flags, host.clock.wallMs(), {
+      context,
+      config: new Map(config),
+      patience: { limitMs: flags.timeout ?? DEFAULT_TIMEOUT_MS, hasEnd: true },
+    });
     config.set("allow.auto.create.topics", "false");
     config.set("auto.offset.reset", "earliest");
     // A fetch at the end of a partition would delay the next seek.
@@ -170,7 +176,7 @@ export default command({
       groups: flags.group,
       sourceTopics: flags.source,
       progressGroup: flags["progress-group"] ?? REDRIVE_GROUP,
-      conditions,
+      search,
       target: flags.to,
       offset: flags.offset,
       sendsAnyRecord: flags["any-record"] || flags.offset !== undefined,

@@ -24,8 +24,11 @@ export default command({
   details: `
     Joins a share group and runs COMMAND once per record, with the value on standard input. Exit
     code 0 accepts the record, 65 rejects it, and any other releases it for another attempt. Locks
-    are renewed while a job runs. While jobs keep failing, the worker slows down. It exits with 1 if
-    a failed record was discarded because the group has no dead-letter topic.
+    are renewed while a job runs. While jobs keep failing, the worker slows down.
+
+    A new group starts at the oldest job, and keeps failed jobs in the topic dlq.TOPIC, which is
+    created if it is missing. Any group skips aborted records. Settings that you have written on the
+    group stay. Without --discard, the worker exits with 1 if a failed job was discarded.
 
     The job's environment has KQ_RECORD_TOPIC, _PARTITION, _OFFSET, _TIMESTAMP, _DELIVERY_COUNT,
     _KEY and _HEADERS (a JSON object).
@@ -51,8 +54,12 @@ export default command({
     },
     "from-beginning": {
       kind: "switch",
+      doc: "Set share.auto.offset.reset=earliest, also on an existing group",
+    },
+    discard: {
+      kind: "switch",
       doc:
-        "Set share.auto.offset.reset=earliest on the group; a new group starts at the end",
+        "Give a new group no dead-letter topic, and accept that failed jobs are discarded",
     },
     "reject-code": {
       kind: "whole",
@@ -90,8 +97,9 @@ export default command({
     ...connectionFlags,
   },
   permissions: {
-    needs: "Read Group, Read Topic",
-    note: "DescribeConfigs on the group lets it report discarded records",
+    needs: "Read Group, DescribeConfigs Group, Read Topic",
+    note:
+      "to set up a group, also AlterConfigs on it, and Create and Write on its dead-letter topic; an existing group works without DescribeConfigs",
   },
   examples: [
     "kq queue work emails --group mailers --concurrency 8 -- ./send-email",
@@ -117,6 +125,8 @@ export default command({
       group,
       topics: [topic],
       fromBeginning: flags["from-beginning"],
+      skipsAborted: true,
+      failedJobs: flags.discard ? "discard" : "keep",
       patienceMs: flags.timeout,
     });
     const jobs = process.createJobRunner?.() ?? createJobRunner();
@@ -134,6 +144,7 @@ export default command({
       jobTimeoutMs: flags["job-timeout"] || null,
       jobsMax: flags["max-messages"] ?? Infinity,
       untilEmpty: flags["until-empty"],
+      mayDiscard: flags.discard,
       // The writer may reuse its buffer.
       startJob: (record) =>
         jobs.start(words, recordVariables(record), input(record).slice()),

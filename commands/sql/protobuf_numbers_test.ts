@@ -45,7 +45,7 @@ Deno.test("CREATE AS SELECT does not renumber the fields of an existing topic", 
       kq(
         "sql --until-end",
         `create stream u with (kafka_topic='t', value_format='protobuf') as select ${columns} from s;`,
-      );
+      ).finally(() => kq("topic purge t --all --yes"));
     await copy("a");
     await copy("a, b");
     await rejects(copy("b, a"), /B would change from number 2 to 1/);

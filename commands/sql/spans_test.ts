@@ -46,7 +46,7 @@ const MESSAGES: [query: string, exitCode: number, stderr: RegExp][] = [
   ],
   [`select n from compacted ${asOf(2)}`, 1, /compacted is compacted/],
   ["create stream twice as select * from t", 0, /3 records to TWICE\n$/],
-  ["create stream twice as select * from t", 0, /TWICE already has records/],
+  ["create stream twice as select * from t", 1, /TWICE already has records/],
 ];
 
 Deno.test("each source is read in its own span", async (t) => {

@@ -2,10 +2,7 @@
 
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import {
-  clientConfig,
-  DEFAULT_TIMEOUT_MS,
-} from "../../core/tools/cli/connection.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
 import {
   connectionFlags,
   type FlagValues,
@@ -115,11 +112,13 @@ const FLAGS = {
   "isolation-level": {
     kind: "choice",
     of: ["read_uncommitted", "read_committed"],
-    doc: "Whether to read records of open and aborted transactions",
+    doc:
+      "read_uncommitted also reads open and aborted transactions (default read_committed)",
   },
   "allow-partial": {
     kind: "switch",
-    doc: "Exit with 0 even if a result is incomplete",
+    doc:
+      "Exit with 0 even if a result is incomplete, or has NULL for a failed expression",
   },
   ...connectionFlags,
 } as const;
@@ -285,16 +284,19 @@ function localCluster(context: CommandContext, flags: Flags): LocalCluster {
   const skipped = new SkippedPartitions();
   const topics = () =>
     connected ??= clientConfig(context, flags).then((config) => {
-      if (isolation !== undefined) config.set("isolation.level", isolation);
+      const level = isolation ?? config.get("isolation.level") ??
+        "read_committed";
+      config.set("isolation.level", level);
       speedUpCrc32c(processorCrc32c());
-      const isCommitted = config.get("isolation.level") === "read_committed";
-      const Topics = isCommitted ? CommittedTopics : SqlTopics;
+      // With --allow-partial, a query ends at the first open transaction.
+      const waits = level === "read_committed" && !flags["allow-partial"];
+      const Topics = waits ? CommittedTopics : SqlTopics;
       return new Topics(context, config, flags.timeout, skipped);
     });
   return {
     topics,
     skipped,
-    timeoutMs: flags.timeout ?? DEFAULT_TIMEOUT_MS,
+    timeoutMs: flags.timeout,
     registry: () =>
       registry ??= topics().then((own) =>
         openRegistry(context, flags["schema-registry"], own)

@@ -29,7 +29,6 @@ import {
   parseCheckpoint,
 } from "../../core/tools/copy/checkpoint.ts";
 import type { RecordFilter } from "../../core/tools/copy/copy_source.ts";
-import { likelySchemaId } from "../../core/processing/schemas/framing.ts";
 import { copyTopic, RETRY_TIMEOUT_MS } from "./_copy_run.ts";
 import type { RepartitionRequest } from "./_copy_repartition.ts";
 import { COPY_PARTITIONER_NAMES } from "../../core/tools/copy/partitioners.ts";
@@ -70,9 +69,9 @@ const FLAGS = {
   ...searchFlags,
   decode: {
     kind: "text",
-    value: "value|key|both|auto",
+    value: "value|key|both|auto|none",
     doc:
-      "Apply the filters to decoded Avro, Protobuf or JSON Schema; the original bytes are copied",
+      "What must have a schema; by default, filters decode whatever has one, and with none nothing. The original bytes are copied",
   },
   ...registryFlags,
   "to-bootstrap-server": {
@@ -309,40 +308,31 @@ async function filterOf(
   flags: Flags,
   nowMs: number,
 ): Promise<RecordFilter | null> {
-  if (flags.decode === undefined) {
-    warnIgnored(context, flags, ["schema-registry"], "without --decode");
-  }
   if (flags.grep.length + flags.where.length === 0) {
-    warnIgnored(context, flags, ["decode"], "without --grep or --where");
+    warnIgnored(
+      context,
+      flags,
+      ["decode", "schema-registry"],
+      "without --grep or --where",
+    );
     return null;
   }
   const { RecordSearch } = await import(
-    "../../core/tools/records/record_search.ts"
+    "../../core/tools/registry/record_search.ts"
   );
-  const search = new RecordSearch(
-    { ...flags, "max-scanned": undefined },
-    nowMs,
-  );
-  if (flags.decode === undefined) {
-    let owesHint = true;
-    return (record) => {
-      const id = owesHint ? likelySchemaId(record.value) : null;
-      if (id !== null) {
-        owesHint = false;
-        context.note(
-          `warning: a value seems to begin with schema id ${id}; the filters see its fields only with --decode auto`,
-        );
-      }
-      return search.finds(record);
-    };
+  const patience = { limitMs: flags.timeout ?? RETRY_TIMEOUT_MS, hasEnd: true };
+  const search = new RecordSearch(flags, nowMs, { context, config, patience });
+  if ((flags.decode ?? "none") === "none") {
+    return (record) => search.finds(record);
   }
   const { RecordDecoder } = await import(
     "../../core/tools/registry/record_decoder.ts"
   );
-  const decoder = await RecordDecoder.open(context, config, flags, {
-    limitMs: flags.timeout ?? RETRY_TIMEOUT_MS,
-    hasEnd: true,
-  });
+  const decoder = await RecordDecoder.open(context, config, flags, patience);
   return async (record) =>
-    search.finds(await decoder.decode(record), decoder.omittedIn(record));
+    search.finds(
+      record,
+      await decoder.decode(record),
+      decoder.omittedIn(record),
+    );
 }

@@ -249,7 +249,7 @@ Deno.test("topic copy writes each record once, whenever it is interrupted or a l
     match(stderr, /t:0 offsets \d+ to 289 \(records were deleted before/);
   }));
 
-Deno.test("topic copy waits for a quota, and names encoded values that a filter cannot read", () =>
+Deno.test("topic copy waits for a quota, and its filters decode values that have a schema", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.kq(`topic create t ${LAYOUT}`);
     await write(cluster, 300, "", " ".repeat(1000));
@@ -265,7 +265,7 @@ Deno.test("topic copy waits for a quota, and names encoded values that a filter 
     await cluster.kq("produce e --encode value", "1\n");
     const filter = "topic copy e f --where value==1";
     const encoded = await cluster.attempt(`${filter} --dry-run`);
-    match(encoded.stderr, /schema id 1; .* only with --decode auto/);
+    match(encoded.stderr, /would copy 1 record/);
     await cluster.kq("produce e", "junk\n");
     const failed = await cluster.attempt(`${filter} --decode value --dry-run`);
     match(failed.stderr, /at offset 1: .*; --decode auto/);

@@ -90,6 +90,7 @@ async function sendAll(producer: Producer, values: string): Promise<void> {
   await producer.flush();
 }
 
+const UNCOMMITTED = "consume t --until-end --isolation-level read_uncommitted";
 const COMMITTED = "consume t --until-end --isolation-level read_committed";
 
 Deno.test("produce --transactional-id commits all at once, or each N records", () =>
@@ -195,7 +196,7 @@ Deno.test("produce exits with 1 if another producer takes over its transactional
       { stdin: "x\n".repeat(2000) },
     );
     await waitUntil(
-      async () => await kq("consume t --until-end") !== "",
+      async () => await kq(UNCOMMITTED) !== "",
       "the first record",
     );
     await withProducer(scene, "a", async () => {
@@ -221,7 +222,7 @@ Deno.test("produce reports it if the broker goes down before the commit response
     const words = "produce t --transactional-id a --timeout 3s".split(" ");
     const running = run(words, { host, process, table: commands });
     await sleep(host.clock, 2000);
-    equal((await broker.kq(["consume", "t", "--until-end"])).stdout.length, 20);
+    equal((await broker.kq(UNCOMMITTED.split(" "))).stdout.length, 20);
     await broker.stop();
     process.endStdin();
     equal(await running, 1, process.stderr);
@@ -253,7 +254,7 @@ Deno.test("consume read_committed --until-end fails behind a transaction that st
         "a\nb\n",
         "in a group, too",
       );
-      equal(await kq("consume t --until-end"), "a\nb\nc\nd\ne\n");
+      equal(await kq(UNCOMMITTED), "a\nb\nc\nd\ne\n");
       const waiting = kq(COMMITTED);
       await sleep(producer.cluster.host.clock, 2000);
       await producer.abortTransaction();

@@ -5,7 +5,8 @@
 // would not. Every other way for a range to end is listed in `missing`.
 //
 // A range without an end follows its partition: it has no stall limit, and continues
-// from the start of a recreated topic.
+// from the start of a recreated topic. It also outlasts an unreachable cluster, if the limit for
+// the cluster is infinite.
 
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { ClusterUnreachableError } from "./client_error.ts";
@@ -235,7 +236,11 @@ export class RangeReader {
   /** Handles the errors of a poll that end or move ranges, and throws the others. */
   #recover(error: unknown): void {
     const ranges = [...this.#open.values()];
-    if (ranges.some(({ to }) => to === Infinity)) throw error;
+    if (ranges.some(({ to }) => to === Infinity)) {
+      const isPatient = this.#options.stallLimits?.clusterMs === Infinity;
+      if (isPatient && error instanceof ClusterUnreachableError) return;
+      throw error;
+    }
     if (error instanceof ClusterUnreachableError) {
       const reason = error.message;
       return this.#giveUp(ranges, { cause: "stalled", reason, error });

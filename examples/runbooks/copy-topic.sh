@@ -21,7 +21,7 @@ while [ $# -gt 0 ]; do
   shift 2
 done
 
-records() { kq consume "$@" --until-end --isolation-level read_committed; }
+records() { kq consume "$@" --until-end; }
 digest() { records "$@" -f '%k{base64} %V %v{base64} %h{%k{base64}=%v{base64},}\n' | LC_ALL=C sort | cksum; }
 
 # Fails if a partition is offline, or if a transaction stays open.

@@ -6,9 +6,9 @@ set -euo pipefail
 [ $# -eq 2 ] && [ -n "$2" ] || { echo "usage: $0 TOPIC KEY" >&2; exit 2; }
 topic=$1 key=$2
 
-# Prints the value size (-1 for a tombstone) and the partition of each record with the key.
+# Prints the value size (-1 for a tombstone) and the partition of each record with the key, also if it was aborted.
 records() {
-  kq consume "$topic" --until-end -f '=%k{base64} %V %p\n' |
+  kq consume "$topic" --until-end --isolation-level read_uncommitted -f '=%k{base64} %V %p\n' |
     awk -v key="=$(printf %s "$key" | base64 | tr -d '\n')" '$1 == key { print $2, $3 }'
 }
 # Producers may have used different partitioners, so several partitions can have a value.

@@ -21,7 +21,7 @@ ranges=$(awk 'NR == FNR { unread[$1] = NF > 2 && $3 > $2 ? $3 : $2; next } $2 > 
 skipping=
 for range in $ranges; do
   IFS=: read -r partition from to <<<"$range"
-  first=$(kq consume "$topic:$partition" --from-offset "$from" --to-offset "$to" -n 1 -o name)
+  first=$(kq consume "$topic:$partition" --from-offset "$from" --to-offset "$to" -n 1 -o name --isolation-level read_uncommitted)
   [ -z "$first" ] || skipping+=" $partition"
 done
 [ -z "$skipping" ] || { echo "$group has not read up to $time, and would skip records in partition" $skipping >&2; exit 3; }

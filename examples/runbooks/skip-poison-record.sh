@@ -25,5 +25,5 @@ if [ $# -eq 2 ]; then
     exit 3
   fi
 fi
-kq consume "$partition" --from-offset "$offset" --until-end -n 1 -o ndjson
+kq consume "$partition" --from-offset "$offset" --until-end -n 1 -o ndjson --isolation-level "${3-read_uncommitted}"
 kq offset seek "$group" "$partition" $((offset + 1)) --execute >&2

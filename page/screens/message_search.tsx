@@ -19,7 +19,7 @@ const USUAL = {
   where: "",
   limit: "500",
   scan: "1000000",
-  committed: "",
+  uncommitted: "",
   decode: "",
   keyType: "",
   valueType: "",
@@ -79,9 +79,9 @@ export function withZone(typed: string): string {
 }
 
 export function callOf(search: Search): Call | null {
-  const { topic, partition, text, where, committed } = search;
+  const { topic, partition, text, where, uncommitted } = search;
   if (topic === "") return null;
-  // With `auto`, a record that cannot be decoded does not end the read.
+  // With `auto`, a record that cannot be decoded does not end the read, unless a search needs its content.
   const decode = topic.trim() === OFFSETS_TOPIC ? "both" : "auto";
   return {
     command: "consume",
@@ -91,7 +91,7 @@ export function callOf(search: Search): Call | null {
       grep: text,
       where,
       ...rangeOf(search),
-      "isolation-level": committed && "read_committed",
+      "isolation-level": uncommitted && "read_uncommitted",
       decode: isDecoding(search) ? decode : "",
       "key-type": search.keyType,
       "value-type": search.valueType,
@@ -124,8 +124,8 @@ function rangeOf(search: Search): CallFlags {
       };
     case "time":
       return {
-        "from-offset": `@${withZone(search.since)}`,
-        "to-offset": search.until && `@${withZone(search.until)}`,
+        since: withZone(search.since),
+        until: search.until && withZone(search.until),
         ...limited,
       };
     default:
@@ -216,7 +216,7 @@ export function SearchForm(
             : "Decode schemas"}
           {...bind("decode")}
         />
-        <Check label="Committed only" {...bind("committed")} />
+        <Check label="Include uncommitted" {...bind("uncommitted")} />
       </div>
       <div class="line">
         <Field

@@ -17,8 +17,7 @@ The command is still kq's, with kq's output, exit codes, confirmations and defau
 
 - \`kq consume\` starts at the earliest offset, and prints an empty line for a null value. Kafka's console consumer starts at the latest, and prints \`null\`.
 - \`kq consume\` prints only values, while rpk prints JSON. It waits for new records, while kaf stops at the end.
-- \`kq consume\` also prints aborted transactions, and a new group commits its start offsets. kcat does neither.
-- \`kq produce\` fails on a line without the key separator, and never turns an empty key into null. kcat sends a null key for the first, and with \`-Z\` for the second.
+- \`kq consume\` skips aborted transactions, which rpk and Kafka's console consumer print. A new group commits its start offsets, unlike kcat's.
 
 For Kafka's exact output, use [kq's versions of the scripts](kafka-tools.md).
 

@@ -299,10 +299,13 @@ export const COMMAND_SCENES: Readonly<Record<string, Attempt>> = {
   "queue work": simulated(async (world, grants) => {
     await world.must(
       "admin",
-      "config set group a-g share.auto.offset.reset=earliest",
+      "config set group a-g share.auto.offset.reset=earliest share.isolation.level=read_committed",
     );
     await world.setGrants("alice", grants);
-    return await startAsAlice(world, "queue work a-t -g a-g -n 1 -- cat")
+    return await startAsAlice(
+      world,
+      "queue work a-t -g a-g -n 1 --discard -- cat",
+    )
       .result(/"n"/);
   }),
   "registry start": server(() => "registry start", "/subjects/s/versions", {

@@ -129,9 +129,11 @@ export const KAFKA_CASES: Readonly<Record<string, KafkaCase>> = {
   // The warning is about the deletion itself, which only a kq cluster can undo.
   "topic delete": { warns: /this cluster has no trash/ },
   "queue work": {
-    args: "@t -g @q -n 1 -- cat",
-    needs: "Read Group @q, Read Topic",
-    before: ["config set group @q share.auto.offset.reset=earliest"],
+    args: "@t -g @q -n 1 --discard -- cat",
+    needs: "Read Group @q, DescribeConfigs Group @q, Read Topic",
+    before: [
+      "config set group @q share.auto.offset.reset=earliest share.isolation.level=read_committed",
+    ],
     shows: '"n"',
     onKafka3: { before: [], error: /share|4\.\d/i },
   },

@@ -62,7 +62,7 @@ async function useQueue(
   );
   await step(
     "config set",
-    "group @q errors.deadletterqueue.topic.name=dlq.@t share.auto.offset.reset=earliest",
+    "group @q errors.deadletterqueue.topic.name=dlq.@t share.auto.offset.reset=earliest share.isolation.level=read_committed",
     { needs: "AlterConfigs Group @q, Read Group @q, Write Topic dlq.@t" },
   );
   // The broker writes the letter with the permissions of the user that chose its topic.

@@ -21,4 +21,6 @@ export type Break = readonly [entry: string, ...allowed: (string | RegExp)[]];
 export const BREAKS: readonly Break[] = [
   ["imports from `core/`", "interface: import core/"],
   ["a call of `GET /config/SUBJECT`", "data: GET /config/extra is gone"],
+  ["with `group.id` in a client file", /^program client_files: echo group\.id=(cron|steps|queue|app|dump) /],
+  ["It starts at the oldest job", /^program manual_0\.9\.9: queues\.md: kq (topic create dlq\.emails|config set group mailers errors)/],
 ];

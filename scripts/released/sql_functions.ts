@@ -29,7 +29,7 @@ export async function sqlFunctionResults(): Promise<Offers> {
     })) AS s (arg)`;
     const process = new FakeProcess({ env });
     const exitCode = await runFromTree(
-      ["sql", query, "-o", "ndjson"],
+      ["sql", "--allow-partial", query, "-o", "ndjson"],
       process,
     );
     offers[`bounded ${call}`] = exitCode === 0 ? [process.stdout] : [];

@@ -81,8 +81,6 @@ export interface GroupSettings {
   readonly commitIntervalMs: number;
   /** Whether a new group commits the end offsets as its start; see `StartOffsets`. */
   readonly commitsStart: boolean;
-  /** Is sent with a classic subscription whose assignor has no user data of its own. */
-  readonly userData?: Uint8Array;
   /** Names of assignors or of Java's classes, the preferred first. */
   readonly assignors: readonly string[];
   /** Whether patterns leave internal topics out. */

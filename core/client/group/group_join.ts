@@ -143,14 +143,14 @@ export async function sendJoin(
 
 function subscriptionFor(
   assignor: GroupAssignor,
-  { plan, settings }: JoinCall,
+  { plan }: JoinCall,
 ): Uint8Array {
   return encodeSubscription({
     topics: plan.topics,
     userData: assignor.userData({
       partitions: plan.lastPartitions,
       generationId: plan.lastGenerationId,
-    }) ?? settings.userData ?? null,
+    }),
     ownedPartitions: plan.ownedPartitions,
     generationId: plan.lastGenerationId,
     rackId: plan.rack === "" ? null : plan.rack,

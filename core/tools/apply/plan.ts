@@ -168,8 +168,8 @@ function* topicChanges(
   };
 }
 
-/** `--from-beginning` of a queue worker sets it, so it is not pruned. */
-const OFFSET_RESET = "share.auto.offset.reset";
+/** A queue worker sets these, so they are not pruned. */
+const WORKER_SETTINGS = ["share.auto.offset.reset", "share.isolation.level"];
 
 function settingChanges(
   wanted: ConfiguredDefinition["config"],
@@ -186,7 +186,10 @@ function settingChanges(
     changes.push({ name: key, operation: "set", value: text });
   }
   for (const key of prune ? existing.keys() : []) {
-    if (!wanted.has(key) && !isManagedSetting(key) && key !== OFFSET_RESET) {
+    if (
+      !wanted.has(key) && !isManagedSetting(key) &&
+      !WORKER_SETTINGS.includes(key)
+    ) {
       changes.push({ name: key, operation: "delete", value: null });
     }
   }

@@ -1,11 +1,13 @@
 // Buffered standard output. It is silent if the reader has closed the pipe, and waits
 // for a slow reader, which it reports once.
 
+import { nextBackoffMs } from "../../platform/base/backoff.ts";
 import { race } from "../../platform/base/race.ts";
 import {
   type Clock,
   HostError,
   type Process,
+  sleep,
 } from "../../platform/host/host.ts";
 import { ExitCode } from "./exit_code.ts";
 import { BrokenPipeError, ExitError } from "./usage_error.ts";
@@ -21,6 +23,8 @@ const BULK_BYTES = 1024 * 1024;
 const SLOW_MS = 3000;
 /** How long an interrupted command still waits for its reader. */
 const LAST_WRITE_MS = 1000;
+/** The longest pause between two checks whether the pipe is empty. */
+const PIPE_POLL_MAX_MS = 50;
 
 /** Dependencies for waiting on a slow reader. */
 export interface OutputPatience {
@@ -50,6 +54,7 @@ export class Output {
   /** The write in progress. It never rejects, but sets `#failure`. */
   #writing: Promise<void> | null = null;
   #failure: unknown = null;
+  #writtenBytes = 0;
   #hasSaidSlow = false;
   #isClosed = false;
 
@@ -83,6 +88,37 @@ export class Output {
   /** True if output was lost because the reader had closed the pipe. */
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** The number of bytes whose writes have completed. */
+  get writtenBytes(): number {
+    return this.#writtenBytes;
+  }
+
+  /** How many of the written bytes are not waiting in a pipe. */
+  takenBytes(): number {
+    return this.#writtenBytes - (this.#process.stdoutUnreadBytes?.() ?? 0);
+  }
+
+  /**
+   * Waits until the reader has emptied the pipe or has gone; only briefly if the command is interrupted.
+   *
+   * @returns Whether it has taken all written bytes.
+   */
+  async awaitReader(): Promise<boolean> {
+    const patience = this.#patience;
+    const isTaken = (): boolean => this.takenBytes() >= this.#writtenBytes;
+    if (patience === null || isTaken()) return isTaken();
+    let isWaiting = true;
+    const poll = async (): Promise<void> => {
+      let pauseMs = 1;
+      while (isWaiting && !isTaken() && this.#process.stdoutHasReader()) {
+        await sleep(patience.clock, pauseMs);
+        pauseMs = nextBackoffMs(pauseMs, PIPE_POLL_MAX_MS);
+      }
+    };
+    await this.#waitFor(poll(), patience).catch(() => isWaiting = false);
+    return isTaken();
   }
 
   /** Adds text and a newline. */
@@ -157,6 +193,7 @@ export class Output {
       await (this.#patience === null
         ? writing
         : this.#waitFor(writing, this.#patience));
+      this.#writtenBytes += bytes.length;
     } catch (error) {
       this.#isClosed = error instanceof HostError && error.kind === "closed";
       if (this.#isClosed && this.#whenClosed === "continue") return;

@@ -27,6 +27,8 @@ export interface ShareConsuming extends ShareReading {
   readonly idleMs: number;
   /** Stops when the group has finished all records. */
   readonly untilEmpty: boolean;
+  /** Whether a record is acknowledged only when it has left the pipe. */
+  readonly watchesPipe?: boolean;
 }
 
 /** @returns Whether it stopped because no record arrived for `idleMs`. */
@@ -68,6 +70,11 @@ export async function printShareRecords(
       const types: AcknowledgeType[] = [];
       for (const record of wanted) types.push(await print(record));
       await out.flush();
+      if (request.watchesPipe && !await out.awaitReader()) {
+        // The reader has gone, or the user has interrupted. Closing releases the batch.
+        out.checkReader();
+        break;
+      }
       if (isCautious) await sleep(clock, READER_GRACE_MS);
       // If the reader has left, it is unknown how much of a batch it read. Closing releases the batch.
       if (leftCount === Infinity && wanted.length > 1) out.checkReader();

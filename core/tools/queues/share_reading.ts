@@ -2,8 +2,7 @@
 
 import type { CommandContext } from "../cli/command.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
-import { Admin, ConfigResourceType } from "../../client/admin.ts";
-import { settingOnBroker } from "../../client/admin/configs.ts";
+import { Admin } from "../../client/admin.ts";
 import {
   asError,
   isRetriable,
@@ -22,9 +21,7 @@ import { partitionsOf } from "../topics/topic_partitions.ts";
 import { LAST_WAIT_MS, sayingWaits } from "../connection/wait_reporter.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { partitionKey } from "../../client/metadata.ts";
-
-const OFFSET_RESET = "share.auto.offset.reset";
-const ISOLATION_LEVEL = "share.isolation.level";
+import { setUpShareGroup, type ShareGroupSetup } from "./share_group_setup.ts";
 
 /** How long no record must have arrived before the remaining lag is reported. */
 const REPORT_LAG_MS = 10_000;
@@ -33,12 +30,7 @@ const QUIET_MS = 500;
 /** A partition that has no start offset after this long has no records for the group. */
 const NO_START_MS = 5000;
 
-export interface ShareReading {
-  readonly config: ReadonlyMap<string, string>;
-  readonly group: string;
-  readonly topics: readonly string[];
-  /** Sets `share.auto.offset.reset=earliest` on the group. */
-  readonly fromBeginning: boolean;
+export interface ShareReading extends ShareGroupSetup {
   /** How long `isEmpty` waits for an unavailable partition or coordinator. Default: forever. */
   readonly patienceMs?: number;
 }
@@ -82,7 +74,7 @@ export class ShareReader {
 
   /** Checks the topics and the group, and subscribes. */
   start(): Promise<void> {
-    const { group, topics, fromBeginning } = this.#reading;
+    const { group, topics } = this.#reading;
     const admin = this.#admin;
     return sayingWaits(this.#context, admin.cluster, async () => {
       await partitionsOf(
@@ -95,31 +87,12 @@ export class ShareReader {
           `${group} is a consumer group, not a share group: choose another name`,
         );
       }
-      const resource = { type: ConfigResourceType.group, name: group };
-      const [{ entries }] = await admin.describeConfigs([resource], {
-        keys: [OFFSET_RESET, ISOLATION_LEVEL],
-      });
-      const settings = new Map(entries.map(({ name, value }) => [name, value]));
-      this.#checkIsolationLevel(settings.get(ISOLATION_LEVEL) ?? null);
-      const reset = settings.get(OFFSET_RESET);
-      if (fromBeginning && reset !== "earliest") {
-        const changes = [{
-          name: OFFSET_RESET,
-          operation: "set",
-          value: "earliest",
-        }] as const;
-        const [{ error }] = await admin.incrementalAlterConfigs([{
-          resource,
-          changes,
-        }]);
-        if (error !== null) throw error;
-        await this.#awaitEarliest();
-        if (value !== null) await this.#noteStartedTopics();
-      } else if (value === null && reset === "latest") {
-        this.#context.note(
-          `new group ${group} starts at the end of the topic; --from-beginning would include older records`,
-        );
-      }
+      await setUpShareGroup(
+        this.#context,
+        admin,
+        this.#reading,
+        value === null,
+      );
       this.consumer.subscribe(topics);
     });
   }
@@ -206,23 +179,6 @@ export class ShareReader {
     return this.consumer.close({ timeoutMs: LAST_WAIT_MS });
   }
 
-  /** @param ofGroup The level that applies; `null` if the group's settings cannot be read. */
-  #checkIsolationLevel(ofGroup: string | null): void {
-    const { config, group } = this.#reading;
-    const wanted = config.get("isolation.level")?.trim().toLowerCase();
-    if (wanted !== "read_committed" || ofGroup === wanted) return;
-    const problem = "isolation.level does not apply to a share group";
-    const fix = `kq config set group ${group} ${ISOLATION_LEVEL}=${wanted}`;
-    if (ofGroup !== null) {
-      throw new UsageError(
-        `${problem}, so ${group} would receive aborted records: run ${fix}`,
-      );
-    }
-    this.#context.note(
-      `${problem}, and the settings of ${group} cannot be read; it needs ${fix}`,
-    );
-  }
-
   async #isBlocked(): Promise<boolean> {
     const { patienceMs = Infinity } = this.#reading;
     const reason = await this.obstacle();
@@ -246,44 +202,5 @@ export class ShareReader {
       this.#context.note(`waiting: ${reason}`);
     }
     return true;
-  }
-
-  /** `share.auto.offset.reset` does not move a start offset. */
-  async #noteStartedTopics(): Promise<void> {
-    const { group, topics } = this.#reading;
-    const [{ value }] = await this.#admin.listShareGroupOffsets([group]);
-    for (const topic of topics) {
-      if (value?.some((each) => each.topic === topic && each.startOffset > 0)) {
-        this.#context.note(
-          `--from-beginning does not move the start offsets of group ${group}; ` +
-            `kq offset reset ${group} --topic ${topic} --to-earliest previews a reset`,
-        );
-      }
-    }
-  }
-
-  /** The first fetch fixes the start offset, so each broker must have the setting by then. */
-  async #awaitEarliest(): Promise<void> {
-    const { cluster } = this.#admin;
-    const resource = {
-      type: ConfigResourceType.group,
-      name: this.#reading.group,
-    };
-    const deadlineMs = cluster.deadline();
-    for (const nodeId of cluster.metadata.nodes.keys()) {
-      for (let attempt = 1;; attempt++) {
-        // An offline broker reads the setting when it starts.
-        const value = await settingOnBroker(
-          cluster,
-          nodeId,
-          resource,
-          OFFSET_RESET,
-          { deadlineMs },
-        ).catch(() => "earliest");
-        if (value === "earliest" || !await cluster.pause(attempt, deadlineMs)) {
-          break;
-        }
-      }
-    }
   }
 }

@@ -6,6 +6,7 @@ import type {
   GroupConsumer,
   OffsetToCommit,
 } from "../../client/group_consumer.ts";
+import { isRetriable } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
@@ -19,35 +20,79 @@ const REBALANCED: ReadonlySet<string> = new Set([
   "UNKNOWN_MEMBER_ID",
 ]);
 
+/** The consumer's positions after this many bytes of output. */
+interface Mark {
+  readonly writtenBytes: number;
+  readonly positions: readonly OffsetToCommit[];
+}
+
 /** The offsets that have been printed and not committed yet. */
 export class PrintedOffsets {
   readonly #context: CommandContext;
   readonly #consumer: GroupConsumer;
+  readonly #watchesPipe: boolean;
   /** Whether the consumer follows a pattern, whose topics come and go. */
   followsPattern = false;
+  /** Output that may still be in the pipe, oldest first. */
+  #marks: Mark[] = [];
   #pending = new Map<string, OffsetToCommit>();
 
-  constructor(context: CommandContext, consumer: GroupConsumer) {
+  /** @param watchesPipe Whether a record counts as printed only when it has left the pipe. */
+  constructor(
+    context: CommandContext,
+    consumer: GroupConsumer,
+    { watchesPipe = false } = {},
+  ) {
     this.#context = context;
     this.#consumer = consumer;
+    this.#watchesPipe = watchesPipe;
   }
 
   /** Flushes standard output, then records the consumer's positions as printed. */
   async flush(): Promise<void> {
-    await this.#context.out.flush();
+    const { out } = this.#context;
+    await out.flush();
     // Positions have passed transaction markers and the gaps of compaction.
-    for (const position of this.#consumer.positions()) {
-      this.#pending.set(partitionKey(position), position);
-    }
+    const positions = this.#consumer.positions();
+    this.#marks.push({ writtenBytes: out.writtenBytes, positions });
+    this.#collectTaken();
   }
 
   /** For partitions that this member has lost. */
   clear(): void {
+    this.#marks = [];
     this.#pending.clear();
   }
 
-  /** If the partitions were reassigned meanwhile, their new owners begin at the last commit. */
+  /** Waits until the pipe's reader has taken all output or has gone, and commits what it took. */
   async commit(): Promise<void> {
+    const { out, note } = this.#context;
+    if (this.#marks.length > 0 && !await out.awaitReader()) {
+      note(
+        "some records were not read from the pipe, and will be delivered again",
+      );
+    }
+    await this.commitTaken();
+  }
+
+  #collectTaken(): void {
+    const { out } = this.#context;
+    const takenBytes = this.#watchesPipe ? out.takenBytes() : Infinity;
+    while (
+      this.#marks.length > 0 && this.#marks[0].writtenBytes <= takenBytes
+    ) {
+      for (const position of this.#marks.shift()!.positions) {
+        this.#pending.set(partitionKey(position), position);
+      }
+    }
+  }
+
+  /**
+   * Commits the records that have left the pipe. If the partitions were reassigned meanwhile, their
+   * new owners begin at the last commit.
+   */
+  async commitTaken(): Promise<void> {
+    this.#collectTaken();
     const offsets = this.#pending;
     this.#pending = new Map();
     // A commit for a deleted topic is retried until its timeout.
@@ -65,6 +110,10 @@ export class PrintedOffsets {
         return this.#context.note(`${error.message} It may have been deleted`);
       }
       if (!(error instanceof KafkaError && REBALANCED.has(error.errorName))) {
+        // A reader without an end commits them after the outage.
+        if (this.#watchesPipe && isRetriable(error)) {
+          this.#pending = new Map([...offsets, ...this.#pending]);
+        }
         throw error;
       }
       if (error.errorName === "REBALANCE_IN_PROGRESS") {

@@ -38,6 +38,8 @@ type Decoders = Map<number, { codec: Codec | string; untilMs: number }>;
 
 interface DecodeFlags extends RegistryFlags {
   readonly decode?: string;
+  /** Ends the error for a record that cannot be decoded. */
+  readonly advice?: string;
   readonly "mark-decoded"?: boolean;
   readonly "key-type"?: NumberType;
   readonly "value-type"?: NumberType;
@@ -48,6 +50,8 @@ interface DecodeFlags extends RegistryFlags {
 /** How long the command waits for a registry that is unavailable. */
 export interface RegistryPatience {
   readonly limitMs: number;
+  /** Replaces `limitMs` once the registry has responded. */
+  readonly laterLimitMs?: number;
   /** A command with an end fails at once if its first lookup does, as with a wrong URL. */
   readonly hasEnd: boolean;
 }
@@ -87,7 +91,7 @@ export class RecordDecoder {
     });
     const sides = decode === undefined
       ? []
-      : sidesOf("--decode", this.#isAuto ? "both" : decode, "auto");
+      : sidesOf("--decode", this.#isAuto ? "both" : decode, "auto", "none");
     const clash = this.#numbers.find(([side]) => sides.includes(side));
     if (clash !== undefined && !this.#isAuto) {
       throw new UsageError(
@@ -151,8 +155,9 @@ export class RecordDecoder {
             ? null
             : `schema ${id} was not looked up`);
       if (codec === null) {
-        const { limitMs, hasEnd } = this.patience;
-        const retryMs = hasEnd && !this.#hasReachedRegistry ? 0 : limitMs;
+        const { limitMs, laterLimitMs = limitMs, hasEnd } = this.patience;
+        const firstLimitMs = hasEnd ? 0 : limitMs;
+        const retryMs = this.#hasReachedRegistry ? laterLimitMs : firstLimitMs;
         return this.#fetch(id!, side, record, retryMs).then(() =>
           this.decode(record)
         );
@@ -190,7 +195,9 @@ export class RecordDecoder {
 
   #skipOrThrow(failure: Error): void {
     if (this.#isAuto) return this.#skip(failure);
-    failure.message += "; --decode auto leaves such a record as it is";
+    failure.message += `; ${
+      this.flags.advice ?? "--decode auto leaves such a record as it is"
+    }`;
     throw failure;
   }
 
@@ -256,9 +263,10 @@ export class RecordDecoder {
           (registry) => schemaById(registry, id, subject),
         ),
     ).catch((error) => {
-      throw this.context.interrupted.aborted
-        ? error
-        : failureOf(record, side, error);
+      if (this.context.interrupted.aborted) throw error;
+      const failure = failureOf(record, side, error);
+      if (this.flags.advice) failure.message += `; ${this.flags.advice}`;
+      throw failure;
     });
     this.#hasReachedRegistry = true;
     const decoders = this.#decodersOf(record, side);

@@ -60,6 +60,7 @@ import { boundedRows } from "./bounded.ts";
 import { runOnPrefix, topicInput } from "./prefix_query.ts";
 import type { Scan, Table } from "../../processing/sql/batch/table.ts";
 import type { Prefix } from "../../processing/sql/input/prefix.ts";
+import { waitLimits } from "../connection/wait_reporter.ts";
 import { waitingForRegistry } from "./registry_outage.ts";
 import type { SqlScreen } from "./screen.ts";
 import { runInSinglePass } from "./single_pass.ts";
@@ -71,8 +72,8 @@ export interface LocalCluster {
   registry(): Promise<Registry>;
   readonly span: Omit<Span, "untilEnd">;
   readonly skipped: SkippedPartitions;
-  /** How long a running query waits for the registry. */
-  readonly timeoutMs: number;
+  /** How long a running query waits for the registry; see `waitLimits`. */
+  readonly timeoutMs: number | undefined;
   close(): Promise<void>;
 }
 
@@ -117,7 +118,12 @@ export class SqlInputs {
       this.catalog.schemas,
       cluster.registry,
       host.clock,
-      (lookUp) => waitingForRegistry(context, cluster.timeoutMs, lookUp),
+      (lookUp) =>
+        waitingForRegistry(
+          context,
+          waitLimits(cluster.timeoutMs, this.#hasEnd).clusterMs,
+          lookUp,
+        ),
     );
     this.#spans = this.#spansOf(null);
   }

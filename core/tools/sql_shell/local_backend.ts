@@ -20,6 +20,7 @@ import {
   showListing,
 } from "../../processing/sql/engine/listings.ts";
 import {
+  failedExpressions,
   faultLines,
   skippedRecords,
 } from "../../processing/sql/engine/misfits.ts";
@@ -123,7 +124,6 @@ export class LocalBackend implements Backend {
     // What persistent queries have skipped so far does not count for this statement.
     this.#report();
     cluster.skipped.compactedTopics.clear();
-    cluster.skipped.warnings.clear();
     try {
       const isComplete = await this.#inputs.prepare(
         statement,
@@ -159,14 +159,15 @@ export class LocalBackend implements Backend {
     }
   }
 
-  /** @throws {ExitError} If records are missing from the result of the current statement. */
+  /** @throws {ExitError} If records or values are missing from the result of the current statement. */
   #checkComplete(): void {
     const { allowsPartial, cluster } = this.#options;
     if (allowsPartial) return;
     const { sqlContext, catalog } = this.#inputs;
     const message = cluster.skipped.compactedTopics.size > 0
       ? "the result may be incomplete: AS OF read a compacted topic; --allow-partial accepts that"
-      : skippedRecords(sqlContext.misfits.count, catalog.settingTexts);
+      : skippedRecords(sqlContext.misfits.count, catalog.settingTexts) ??
+        failedExpressions(sqlContext.faults);
     if (message !== null) throw new ExitError(ExitCode.FAILED, message);
   }
 
@@ -289,6 +290,9 @@ export class LocalBackend implements Backend {
     if (tried.kind === "query") {
       const { sink, plan, isInsert } = tried.query;
       await provideTopic(await topics(), sink, plan);
+      if (!isInsert && this.#runsOnce(tried.query)) {
+        await this.#requireEmpty(sink.topic);
+      }
       const warning = isInsert
         ? null
         : await retentionWarning(await topics(), sink, plan);
@@ -311,13 +315,28 @@ export class LocalBackend implements Backend {
     await this.#running?.follow(catalog.queries);
   }
 
+  #runsOnce({ plan }: PersistentQuery): boolean {
+    const inputs = this.#inputs;
+    return inputs.hasEnd(plan) || sourcesOf(plan).some(inputs.isFinite);
+  }
+
+  /** A bounded query remembers no progress, so a second run would write every row again. */
+  async #requireEmpty(topic: string): Promise<void> {
+    const topics = await this.#options.cluster.topics();
+    const starts = await topics.offsets(topic, "earliest");
+    const ends = await topics.offsets(topic, "latest");
+    if (ends.every((end, index) => end <= starts[index])) return;
+    throw new ExitError(
+      ExitCode.FAILED,
+      `topic ${topic} already has records, and CREATE … AS SELECT would add its rows to them; delete the topic first, or append with INSERT INTO`,
+    );
+  }
+
   /** Runs a query whose results go to a topic, to the end or until it is interrupted. */
   async #keep(query: PersistentQuery): Promise<void> {
     const inputs = this.#inputs;
     const { copyToEnd, RunningQueries } = await import("./running_queries.ts");
-    if (
-      inputs.hasEnd(query.plan) || sourcesOf(query.plan).some(inputs.isFinite)
-    ) {
+    if (this.#runsOnce(query)) {
       inputs.catalog.queries.delete(query.id);
       await copyToEnd(query, inputs);
     } else this.#running ??= new RunningQueries(inputs);
@@ -329,6 +348,7 @@ export class LocalBackend implements Backend {
       this.#context.note(printable(line));
     }
     sqlContext.faults.count = sqlContext.misfits.count = 0;
+    sqlContext.faults.zeroDivisionCount = 0;
     sqlContext.drops.clear();
     for (const counts of sqlContext.lookups.values()) {
       Object.assign(counts, noLookups());

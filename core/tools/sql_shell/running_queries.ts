@@ -31,11 +31,6 @@ export async function copyToEnd(
   const { id, plan, sink: { topic } } = query;
   const topics = await inputs.cluster.topics();
   const producer = await topics.writer.producerFor(topic);
-  if (!query.isInsert && (await topics.size(topic)).recordCount) {
-    inputs.context.note(
-      `topic ${topic} already has records, and ${id} appends to them; to replace them, delete the topic first`,
-    );
-  }
   const schemas = new QuerySchemas(inputs.schemas, query);
   const run = persistentQuery(await schemas.prepare(), inputs.scope);
   let count = 0;

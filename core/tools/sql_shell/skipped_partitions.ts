@@ -15,8 +15,6 @@ const nameOf = ({ topic, partition }: TopicPartition) =>
 export class SkippedPartitions {
   /** The compacted topics that the statement has read with AS OF. */
   readonly compactedTopics = new Set<string>();
-  /** The warnings that the statement has printed: it may scan a topic several times. */
-  readonly warnings = new Set<string>();
   /** `null` while no partition may be skipped, as in statements that write to a topic. */
   #names: Set<string> | null;
 

@@ -1,11 +1,7 @@
 // Reads a range of a topic's records for a query, in timestamp order if that matters.
 
 import type { WaitContext } from "../cli/command.ts";
-import {
-  type Consumer,
-  positionOf,
-  type RecordChunk,
-} from "../../client/consumer.ts";
+import type { Consumer, RecordChunk } from "../../client/consumer.ts";
 import type { Input } from "../../processing/sql/cluster/cluster.ts";
 import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
 import { TimeOrderReader } from "../records/time_order_reader.ts";
@@ -13,7 +9,6 @@ import type { Reading } from "../records/read_plan.ts";
 import type { WaitLimits } from "../connection/wait_reporter.ts";
 import { RangeReader } from "../../client/range_reader.ts";
 import { readerOptions, requireComplete } from "../records/incomplete_read.ts";
-import { UncommittedRecords } from "./uncommitted_records.ts";
 
 const POLL_MS = 1000;
 /** In an unbounded read, an available record waits at most this long for others. */
@@ -26,7 +21,6 @@ export class TopicReading implements Input {
   readonly #isEndless: boolean;
   readonly #closed = new AbortController();
   readonly #release: () => void;
-  readonly #uncommitted: UncommittedRecords;
   #isPolling = false;
   #merge: TimeOrderReader<TopicRecord> | null = null;
 
@@ -34,8 +28,7 @@ export class TopicReading implements Input {
     context: WaitContext,
     consumer: Consumer,
     readings: readonly Reading[],
-    { limits, release, end, warn }: {
-      readonly warn: (line: string) => void;
+    { limits, release, end }: {
       readonly end: AbortSignal;
       readonly limits: WaitLimits;
       /** Releases the consumer. */
@@ -48,11 +41,6 @@ export class TopicReading implements Input {
       ...readerOptions(context, limits),
       signal: this.#closed.signal,
     });
-    this.#uncommitted = new UncommittedRecords(readings[0].topic, warn);
-    for (const reading of readings) {
-      positionOf(consumer, reading).onTransactional = (batch) =>
-        this.#uncommitted.note(batch, reading.to);
-    }
     this.#isEndless = readings.some(({ to }) => to === Infinity);
     const close = () => this.close();
     this.#release = () => {
@@ -104,7 +92,6 @@ export class TopicReading implements Input {
   }
 
   #end(): null {
-    this.#uncommitted.end();
     requireComplete(this.#reader.missing);
     return null;
   }

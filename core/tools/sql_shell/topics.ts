@@ -217,7 +217,7 @@ export class SqlTopics implements UserCluster {
         ),
         group: undefined,
         isolationLevel: (this.config.get("isolation.level") ??
-          "read_uncommitted") as IsolationLevel,
+          "read_committed") as IsolationLevel,
         startsOfLast: () => {
           throw new UsageError(
             "SQL begins at an offset, a time or the start, not before the end",
@@ -238,6 +238,7 @@ export class SqlTopics implements UserCluster {
     const consumer = (isShared ? this.#spare.pop() : null) ??
       createConsumer(this.#context.host, {
         "auto.offset.reset": "none",
+        "isolation.level": "read_committed",
         "max.poll.records": "2000",
         // A fetch that waits at the log end would delay the next read.
         ...hasEnd ? { "fetch.max.wait.ms": "5" } : {},
@@ -261,11 +262,6 @@ export class SqlTopics implements UserCluster {
       limits: waitLimits(this.#timeoutMs, hasEnd),
       release,
       end,
-      warn: (line) => {
-        if (isSample || this.skipped.warnings.has(line)) return;
-        this.skipped.warnings.add(line);
-        this.#context.note(line);
-      },
     });
   }
 

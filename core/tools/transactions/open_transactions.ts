@@ -36,7 +36,12 @@ export async function awaitOpenTransactions(
       isolationLevel,
       stored: () => Promise.resolve([]),
     });
-  const ends = await resolve("read_uncommitted");
+  const [ends, firstStable] = await Promise.all([
+    resolve("read_uncommitted"),
+    resolve("read_committed"),
+  ]);
+  // Usually no transaction is open, and one round trip shows that.
+  if (ends.every((end, index) => end <= firstStable[index])) return [];
   const stops = to === null ? ends : await resolve("read_uncommitted", to);
   for (let pauseMs = 20;; pauseMs = nextBackoffMs(pauseMs, BACKOFF_MAX_MS)) {
     const stable = await resolve("read_committed");

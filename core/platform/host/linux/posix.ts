@@ -1,6 +1,6 @@
 // The calls of the C library that kq needs on macOS too, and also with the fast paths off.
 //
-// Source: poll(2), getrlimit(2), sigaction(2), statfs(2).
+// Source: poll(2), pipe(7), getrlimit(2), sigaction(2), statfs(2).
 
 const LIBRARIES = {
   linux: ["libc.so.6", "libc.so"],
@@ -18,11 +18,15 @@ const SIGNAL_CALLS = {
   signal: { parameters: ["i32", "pointer"], result: "pointer" },
   getpid: { type: "pointer" },
 } as const;
+const PIPE_CALLS = {
+  ioctl: { parameters: ["i32", "usize", "buffer"], result: "i32" },
+} as const;
 type Posix = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 
 /** struct sigaction starts with the handler, and is smaller than this on every system. */
 const SIGACTION_BYTES_MAX = 256;
 const SIG_IGN = 1n;
+const FIONREAD = 0x541bn;
 const POLLOUT = 4;
 const POLLERR = 8;
 const POLLHUP = 16;
@@ -30,6 +34,10 @@ const POLLHUP = 16;
 const OPEN_FILES_WANTED = 1n << 20n;
 
 let loaded: Posix | null | undefined;
+let pipeCalls:
+  | Deno.DynamicLibrary<typeof PIPE_CALLS>["symbols"]
+  | null
+  | undefined;
 
 /**
  * Whether a pipe that this process writes to still has a reader, which normally only a write reveals.
@@ -44,6 +52,15 @@ export function hasReader(fd: number): boolean {
   entry.setInt16(4, POLLOUT, true);
   return posix()?.poll(entry, 1n, 0) !== 1 ||
     (entry.getInt16(6, true) & (POLLERR | POLLHUP)) === 0;
+}
+
+/** The bytes in a pipe that its reader has not taken, also after it has gone. Only Linux tells a writer; elsewhere 0. */
+export function unreadPipeBytes(fd: number): number {
+  if (pipeCalls === undefined) {
+    pipeCalls = Deno.build.os === "linux" ? open(PIPE_CALLS) : null;
+  }
+  const count = new Int32Array(new ArrayBuffer(4));
+  return pipeCalls?.ioctl(fd, FIONREAD, count) === 0 ? count[0] : 0;
 }
 
 /** False also if the system cannot tell. */

@@ -56,12 +56,25 @@ export function skippedRecords(
   } skipped; SET '${setting}'='false' allows that`;
 }
 
+/** Why a bounded result is wrong; `null` if no cast, function or calculation has lost a value. */
+export function failedExpressions(
+  { count, zeroDivisionCount = 0 }: Faults,
+): string | null {
+  const lostCount = count - zeroDivisionCount;
+  if (lostCount === 0) return null;
+  return `the result may be wrong: ${lostCount} ${
+    lostCount === 1 ? "expression" : "expressions"
+  } failed and gave NULL; use TRY_CAST for a cast that may fail, or --allow-partial to accept the result`;
+}
+
 /** Adds the counts of an attempt whose rows were used. */
 export function addCounts(total: Counts, own: Counts): void {
   for (const name of ["misfits", "faults"] as const) {
     total[name].count += own[name].count;
     total[name].last = own[name].last ?? total[name].last;
   }
+  total.faults.zeroDivisionCount = (total.faults.zeroDivisionCount ?? 0) +
+    (own.faults.zeroDivisionCount ?? 0);
   for (const [reason, count] of own.drops ?? []) {
     total.drops?.set(reason, (total.drops.get(reason) ?? 0) + count);
   }

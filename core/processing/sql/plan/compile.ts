@@ -332,6 +332,9 @@ function cast(expression: ExpressionOf<"cast">, scope: Scope): Compiled {
     const value = convert(f([]));
     if (value !== null) return constant(to, value);
   }
+  if (expression.isTry) {
+    return { type: to, f: (row) => convert(f(row)), isConstant: false };
+  }
   const { faults } = scope;
   const convertNoting: Evaluate = (row) => {
     const value = f(row);

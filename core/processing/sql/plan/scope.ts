@@ -27,6 +27,8 @@ export interface Faults {
   count: number;
   /** The last one's text. */
   last: string | null;
+  /** How many of them are divisions by zero in standard SQL, which have no value to lose. */
+  zeroDivisionCount?: number;
 }
 
 /** Numbers of dropped rows, by reason. */

@@ -315,13 +315,18 @@ class StandardCompiler {
       );
     }
     const fail = this.#failure(expression);
+    const { faults } = this.scope;
+    const divideByZero = (): null => {
+      faults.zeroDivisionCount = (faults.zeroDivisionCount ?? 0) + 1;
+      return fail("division by zero");
+    };
     const divides = operator === "/" || operator === "%";
     const type = inheritRounded(BIGINT, [first, second]);
     const keepsFraction = operator === "/" && type === ROUNDED;
     if (isInteger(first) && isInteger(second) && !keepsFraction) {
       const operation = INTEGER_OPERATIONS[operator];
       return strict(type, widen(a, BIGINT), widen(b, BIGINT), (x, y) => {
-        if (divides && y === 0n) return fail("division by zero");
+        if (divides && y === 0n) return divideByZero();
         if (typeof x === "bigint" && typeof y === "bigint") {
           const result = operation(x, y);
           if (BigInt.asIntN(64, result) === result) return result;
@@ -337,7 +342,7 @@ class StandardCompiler {
     const y = isDouble ? widen(b, DOUBLE) : widen(this.#exact(b), second);
     if (isDouble && divides) {
       return strict(DOUBLE, x, y, (x, y) => {
-        if (y === 0) return fail("division by zero");
+        if (y === 0) return divideByZero();
         const [dividend, divisor] = [x as number, y as number];
         return operator === "/" ? dividend / divisor : dividend % divisor;
       });

@@ -373,13 +373,14 @@ function caseOf(reader: TokenReader, readQuery: ReadQuery): Expression {
 }
 
 function castOf(reader: TokenReader, readQuery: ReadQuery): Expression {
+  const isTry = reader.is("TRY_CAST");
   const { at } = reader.next();
   reader.expect("(");
   const of = parseExpression(reader, readQuery);
   reader.expect("AS");
   const to = parseType(reader);
   reader.expect(")");
-  return { kind: "cast", of, to, at };
+  return { kind: "cast", of, to, at, ...isTry && { isTry } };
 }
 
 /** `ARRAY[…]`, `MAP(k := v)`, `STRUCT(n := e)` */

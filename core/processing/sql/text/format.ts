@@ -87,7 +87,9 @@ export function expressionText(expression: Expression): string {
     case "isNull":
       return `${inner(expression.of)} IS NULL`;
     case "cast":
-      return `CAST(${text(expression.of)} AS ${typeNameText(expression.to)})`;
+      return `${expression.isTry ? "TRY_" : ""}CAST(${text(expression.of)} AS ${
+        typeNameText(expression.to)
+      })`;
     case "case": {
       const whens = expression.whens.map(({ when, then }) =>
         `WHEN ${text(when)} THEN ${text(then)} `

@@ -102,7 +102,13 @@ export type Expression =
       readonly list: readonly Expression[];
     }
     | { readonly kind: "isNull"; readonly of: Expression }
-    | { readonly kind: "cast"; readonly of: Expression; readonly to: TypeName }
+    | {
+      readonly kind: "cast";
+      readonly of: Expression;
+      readonly to: TypeName;
+      /** TRY_CAST: a value that cannot be converted is NULL, and not a failure. */
+      readonly isTry?: true;
+    }
     | {
       readonly kind: "case";
       readonly whens: readonly {

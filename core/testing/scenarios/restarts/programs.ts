@@ -87,29 +87,27 @@ function printsMore(): NonNullable<Parameters<typeof command>[1]> {
 }
 
 const BROKER = "--bootstrap-server b1:9092";
-/** By default, these commands give up after 10 s without any broker. */
-const LIMIT = "--timeout 1m";
 const REMOTE = `--schema-registry ${REGISTRY}`;
 
 /** By command line. */
 export const commandPrograms = (): [string, Starter][] => [
-  command(`consume plain ${LIMIT}`),
-  command(`consume -r plai. ${LIMIT}`),
-  command(`consume plain --group classic ${LIMIT}`),
-  command(`consume plain --group kip848 -X group.protocol=consumer ${LIMIT}`),
+  command("consume plain"),
+  command("consume -r plai."),
+  command("consume plain --group classic"),
+  command("consume plain --group kip848 -X group.protocol=consumer"),
   command("consume plain --share --group shared --from-beginning"),
-  command(`consume avro --decode value ${LIMIT}`),
-  command(`consume avro --decode value ${REMOTE} ${LIMIT}`),
-  command(`consume avro --decode auto --group decoding ${REMOTE} ${LIMIT}`),
+  command("consume avro --decode value"),
+  command(`consume avro --decode value ${REMOTE}`),
+  command(`consume avro --decode auto --group decoding ${REMOTE}`),
   command("produce piped", recordsOf("piped")),
   command(
     `produce encoded --schema /row.avsc ${REMOTE}`,
     recordsOf("encoded --decode value"),
   ),
   command("queue work plain --group jobs --from-beginning -- cat"),
-  command(`sql select~name~from~plain -o ndjson ${LIMIT}`),
-  command(`sql select~name~from~avro -o ndjson ${LIMIT}`),
-  command(`sql select~name~from~avro -o ndjson ${REMOTE} ${LIMIT}`),
+  command("sql select~name~from~plain -o ndjson"),
+  command("sql select~name~from~avro -o ndjson"),
+  command(`sql select~name~from~avro -o ndjson ${REMOTE}`),
   command(
     "mirror start --from east=b1:9092 --to west=west:9092 --topics plain",
     recordsOf("plain -b west:9092"),

@@ -45,12 +45,19 @@ const NAME = /[\p{L}\p{N}_$@-]+/uy;
 const QUOTED = /"(?:[^"\\]|\\.)*"|'[^']*'/y;
 const LENGTH_MAX = 2000;
 
-/** @throws {UsageError} With what was expected, and at which position. */
-export function parseCondition(text: string, nowMs: number): Condition {
+/**
+ * @param inspected Gets the fields whose content matters, and not only whether they are null.
+ * @throws {UsageError} With what was expected, and at which position.
+ */
+export function parseCondition(
+  text: string,
+  nowMs: number,
+  inspected: Set<string> = new Set(),
+): Condition {
   if (text.length > LENGTH_MAX) {
     throw new UsageError(`--where: expected ${LENGTH_MAX} characters at most`);
   }
-  return new Parser(text, nowMs).whole();
+  return new Parser(text, nowMs, inspected).whole();
 }
 
 /** Negative, 0 or positive; NaN if the two cannot be compared. A string may be compared as a number. */
@@ -83,7 +90,11 @@ function isNumber(value: unknown): value is number | bigint {
 class Parser {
   #position = 0;
 
-  constructor(private readonly text: string, private readonly nowMs: number) {}
+  constructor(
+    private readonly text: string,
+    private readonly nowMs: number,
+    private readonly inspected: Set<string>,
+  ) {}
 
   whole(): Condition {
     const condition = this.#any();
@@ -117,10 +128,12 @@ class Parser {
   #comparison(): Condition {
     const { field, path } = this.#field();
     const operator = this.#take(/[=!<>]=|[=<>]|contains\b/iy)?.toLowerCase();
+    if (path.length > 0) this.inspected.add(field);
     if (operator === undefined) {
       return (record) => record.at(field, path).some((found) => found !== null);
     }
     const literal = this.#literal(field === "timestamp");
+    if (literal.value !== null) this.inspected.add(field);
     const fits = COMPARISONS[operator] ??
       (field === "key" || field === "header" ? isIdentical : isEqual);
     const wanted = operator !== "!=";

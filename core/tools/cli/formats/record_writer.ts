@@ -17,6 +17,7 @@ import {
 } from "./record_format.ts";
 import { formatStrftime } from "./strftime.ts";
 import { PrintBuffer } from "../print_buffer.ts";
+import { CONTROLS, escapeBytes } from "./terminal_escapes.ts";
 import { writeJsonBytes } from "./quoted_bytes.ts";
 
 /** Adds a formatted record to a buffer. */
@@ -30,6 +31,20 @@ export type RecordWriter = (out: PrintBuffer, record: PrintedRecord) => void;
 export function recordWriter(format: string): RecordWriter {
   const parts = parseRecordFormat(format);
   return (out, record) => writeParts(out, parts, record);
+}
+
+/** As `recordWriter`, with the control characters of records as escapes. Those of the format stay. */
+export function terminalRecordWriter(format: string): RecordWriter {
+  const parts = parseRecordFormat(format), field = new PrintBuffer();
+  return (out, record) => {
+    for (const part of parts) {
+      if (part.kind === "literal") out.bytes(part.bytes);
+      else {
+        writeParts(field, [part], record);
+        out.bytes(escapeBytes(field.take(), CONTROLS));
+      }
+    }
+  };
 }
 
 /** As `recordWriter`, for a caller that needs the bytes of each record by themselves. */

@@ -1,6 +1,6 @@
 // The spellings of kcat.
 //
-// Source: the help of kcat 1.7.1.
+// Source: the help and the source of kcat 1.7.1.
 
 import {
   ANY,
@@ -9,6 +9,7 @@ import {
   type Line,
   omit,
   type Spelling,
+  type ToolDefault,
 } from "./spelling.ts";
 
 const tool = "kcat";
@@ -60,7 +61,7 @@ export const KCAT: readonly Spelling[] = [
     words: [""],
     action: "-P",
     command: "produce",
-    example: ["-P -t orders", "produce orders"],
+    example: ["-P -t orders", "produce orders -i kcat"],
   },
   {
     tool,
@@ -182,7 +183,7 @@ export const KCAT: readonly Spelling[] = [
     ],
     example: [
       "produce -t events -K :",
-      "produce events -k : -X partitioner=consistent_random",
+      "produce events -i kcat -k : -X partitioner=consistent_random",
     ],
   },
   {
@@ -200,11 +201,30 @@ export const KCAT: readonly Spelling[] = [
     names: ["-l"],
     commands: produce,
     to: omit,
-    example: ["produce -t orders -l lines.txt", "produce orders lines.txt"],
+    example: [
+      "produce -t orders -l lines.txt",
+      "produce orders -i kcat lines.txt",
+    ],
   },
 ];
 
+export const KCAT_DEFAULTS: readonly ToolDefault[] = [{
+  tool,
+  command: "produce",
+  adds: (line) => line.has("--input", "--format") ? [] : ["--input", "kcat"],
+}];
+
 export const KCAT_CONFLICTS: readonly Conflict[] = [
+  {
+    tool,
+    commands: consume,
+    when: (line) =>
+      line.values("-X").some((pair) => pair.startsWith("group.id=")) &&
+      !line.has("-G", "--group", "--commit", "--no-commit") &&
+      !line.values("-o").includes("stored"),
+    error:
+      "with -X group.id, kq commits, and kcat does so only with -G or -o stored: add --commit or --no-commit",
+  },
   {
     tool,
     commands: consume,

@@ -1,13 +1,15 @@
 // The spellings of rpk.
 //
-// Source: Redpanda's reference of rpk.
+// Source: Redpanda's reference of rpk, and the source of `rpk topic produce`.
 
 import {
   type CommandSpelling,
   type Conflict,
   eachItem,
+  type Line,
   omit,
   type Spelling,
+  type ToolDefault,
 } from "./spelling.ts";
 
 const tool = "rpk";
@@ -31,7 +33,10 @@ function renamed(
 
 export const RPK: readonly Spelling[] = [
   renamed(["topic consume"], "consume", "orders -n 2"),
-  renamed(["topic produce"], "produce", "orders"),
+  {
+    ...renamed(["topic produce"], "produce"),
+    example: ["topic produce orders", "produce orders --exact"],
+  },
   renamed(["topic ls"], "topic list"),
   renamed(["group ls"], "group list"),
   renamed(["cluster metadata", "cluster status"], "cluster info"),
@@ -193,7 +198,7 @@ export const RPK: readonly Spelling[] = [
     to: (header) => ["--header", header.replace(":", "=")],
     example: [
       "topic produce orders -H source:shell",
-      "produce orders -H source=shell",
+      "produce orders --exact -H source=shell",
     ],
   },
   {
@@ -237,7 +242,58 @@ export const RPK: readonly Spelling[] = [
   })),
 ];
 
+export const RPK_DEFAULTS: readonly ToolDefault[] = [{
+  tool,
+  command: "produce",
+  adds: (line) =>
+    line.words === "topic produce" && !line.has("--exact") ? ["--exact"] : [],
+}];
+
+/** Whether the line is `topic produce`, and its format matches outside the fields of headers. */
+function readsField(line: Line, field: RegExp): boolean {
+  return line.words === "topic produce" &&
+    line.values("--format").some((format) =>
+      field.test(
+        format.replaceAll("%%", "").replaceAll(
+          /%h\{(?:[^{}]|\{[^}]*\})*\}/g,
+          "",
+        ),
+      )
+    );
+}
+
 export const RPK_CONFLICTS: readonly Conflict[] = [
+  {
+    tool,
+    commands: ["produce"],
+    when: (line) => readsField(line, /%t/),
+    error:
+      "%t chooses each record's topic in rpk, and is ignored in kq: run kq produce once for each topic",
+  },
+  {
+    tool,
+    commands: ["produce"],
+    when: (line) => readsField(line, /%p/),
+    error:
+      "%p applies only with -p in rpk, and only without -p in kq: use kq produce without -p to keep the input's partitions",
+  },
+  {
+    tool,
+    commands: ["produce"],
+    when: (line) =>
+      line.has("--key") && readsField(line, /%k/) ||
+      line.words === "topic produce" && line.values("--key").includes(""),
+    error:
+      "rpk ignores --key if it is empty or the format has %k, and kq applies it: omit --key",
+  },
+  {
+    tool,
+    commands: ["produce"],
+    when: (line) =>
+      readsField(line, /\{json\}|%K.*%k\{(hex|base64)|%V.*%v\{(hex|base64)/s),
+    error:
+      "rpk compacts {json} and keeps a string's quotes, and counts encoded bytes in %K and %V; kq does not: use kq produce",
+  },
   {
     tool,
     commands: ["consume"],

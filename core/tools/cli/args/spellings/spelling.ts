@@ -58,6 +58,13 @@ export interface Conflict {
   readonly error: string;
 }
 
+/** kq's flags for what a tool does by default, on any line with that tool's spelling. */
+export interface ToolDefault {
+  readonly tool: Tool;
+  readonly command: string;
+  readonly adds: (line: Line) => readonly string[];
+}
+
 /** The command line that is being translated. A flag is found as typed, and by kq's long name. */
 export interface Line {
   /** The command's name as typed. */

@@ -2,9 +2,15 @@
 
 import { ACL_CONFLICTS, ACLS } from "./acls.ts";
 import { KAFKA, KAFKA_CONFLICTS } from "./kafka.ts";
-import { KCAT, KCAT_CONFLICTS } from "./kcat.ts";
-import { RPK, RPK_CONFLICTS } from "./rpk.ts";
-import { ANY, type Conflict, omit, type Spelling } from "./spelling.ts";
+import { KCAT, KCAT_CONFLICTS, KCAT_DEFAULTS } from "./kcat.ts";
+import { RPK, RPK_CONFLICTS, RPK_DEFAULTS } from "./rpk.ts";
+import {
+  ANY,
+  type Conflict,
+  omit,
+  type Spelling,
+  type ToolDefault,
+} from "./spelling.ts";
 
 /** Source: the help of kaf. It shares `topic ls`, `-H KEY:VALUE` and others with rpk. */
 const KAF: readonly Spelling[] = [
@@ -149,4 +155,9 @@ export const CONFLICTS: readonly Conflict[] = [
   ...KCAT_CONFLICTS,
   ...RPK_CONFLICTS,
   ...KAF_CONFLICTS,
+];
+
+export const TOOL_DEFAULTS: readonly ToolDefault[] = [
+  ...KCAT_DEFAULTS,
+  ...RPK_DEFAULTS,
 ];

@@ -13,7 +13,7 @@ import {
   type Spelling,
   type Tool,
 } from "./spelling.ts";
-import { CONFLICTS, SPELLINGS } from "./table.ts";
+import { CONFLICTS, SPELLINGS, TOOL_DEFAULTS } from "./table.ts";
 
 export interface TypedLine {
   /** The connection flags before the command's name. */
@@ -93,6 +93,9 @@ export async function translate(
     words: [
       ...wordsOf(target.name),
       ...renamed?.row.adds ?? [],
+      ...TOOL_DEFAULTS.flatMap(({ tool, command, adds }) =>
+        tools.has(tool) && command === target.name ? adds(line) : []
+      ),
       ...items.flatMap((item) => translateItem(item, items, line)),
     ],
     rows,
