@@ -2,11 +2,10 @@
 // After each restart every group must have, for each partition, the last acknowledged
 // offset or one that was sent later.
 //
-//   deno run -A scripts/kills/commit_kills.ts --seed 7 --rounds 20 --flush 1
+//   deno run -A scripts/kills/commit_kills.ts --seed 7 --rounds 20
 //
-// `--flush N` is `log.flush.interval.messages`; 0 leaves flushing to the operating
-// system, which outlives the broker. Power failures are covered by the simulator (`deno
-// task sim SEED groups`). Exits with 1 if an offset is lost.
+// Every second kill stands for a power cut: the segments lose what only the journal has
+// synced. Exits with 1 if an offset is lost.
 //
 // usage: scripts/deno run -A scripts/kills/commit_kills.ts --seed 1 --rounds 4
 
@@ -16,13 +15,13 @@ import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";
 import { numberFlags } from "./flags.ts";
+import { forgetKernel, loseJournaledWrites } from "./page_cache.ts";
 
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
   rounds: 6,
   groups: 100,
   partitions: 10,
-  flush: 0,
 });
 const TOPIC = "numbers";
 /** Groups that commit at the same time. */
@@ -31,10 +30,7 @@ const LANE_COUNT = 20;
 const random = new SimRandom(flags.seed);
 const host = denoHost();
 const work = await Deno.makeTempDir({ prefix: "kq-commit-kills-" });
-const broker = new BrokerProcess(
-  work,
-  flags.flush > 0 ? [`log.flush.interval.messages=${flags.flush}`] : [],
-);
+const broker = new BrokerProcess(work, []);
 const partitions = Array.from(
   { length: flags.partitions },
   (_, partition) => ({ topic: TOPIC, partition }),
@@ -57,6 +53,7 @@ const groups: readonly Known[] = Array.from(
   }),
 );
 let acknowledgedCount = 0;
+let replayedBytes = 0;
 
 /** Commits for one group after another until the broker is down. */
 async function commitUntilGone(admin: Admin, lane: number): Promise<void> {
@@ -120,9 +117,7 @@ function connect(): Admin {
 }
 
 console.log(
-  `seed ${flags.seed}: ${flags.rounds} kills, ${flags.groups} groups of ${flags.partitions} partitions, log.flush.interval.messages=${
-    flags.flush || "default"
-  }`,
+  `seed ${flags.seed}: ${flags.rounds} kills, ${flags.groups} groups of ${flags.partitions} partitions`,
 );
 const problems: string[] = [];
 try {
@@ -140,15 +135,22 @@ try {
       { length: LANE_COUNT },
       (_, lane) => commitUntilGone(committer, lane),
     );
+    const isPowerCut = round % 2 === 1;
+    // The first commits after a start are synced in their segments, and not in the journal.
+    const awaitedCount = isPowerCut ? 2 * flags.groups * flags.partitions : 0;
     await waitUntil(
-      () => acknowledgedCount > before,
-      "an acknowledged commit",
+      () => acknowledgedCount > before + awaitedCount,
+      "acknowledged commits",
       { timeoutMs: 60_000, intervalMs: 10 },
     );
     await pause(random.between(100, 1500));
     await broker.end("SIGKILL");
     committer.close();
     await Promise.all(committing);
+    if (isPowerCut) {
+      replayedBytes += loseJournaledWrites(broker.dataDirectory);
+      forgetKernel(broker.dataDirectory);
+    }
     await broker.start();
     const reader = connect();
     const lost = await lostOffsets(reader);
@@ -173,4 +175,6 @@ if (problems.length > 0) {
   Deno.exit(1);
 }
 await Deno.remove(work, { recursive: true });
-console.log(`ok: ${acknowledgedCount} offsets acknowledged, none lost`);
+console.log(
+  `ok: ${acknowledgedCount} offsets acknowledged, none lost; ${replayedBytes} bytes came back from the journal`,
+);

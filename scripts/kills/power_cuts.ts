@@ -4,8 +4,9 @@
 //
 //   deno run -A scripts/kills/power_cuts.ts --seed 1 --rounds 200
 //
-// No acknowledged record that any replica still held may be lost, and with
-// flush.messages=1 none at all. Exits with 1 otherwise, and then keeps the files.
+// With default settings, no acknowledged record may be lost, although the cut also takes from the
+// segments what only the journal has synced. With write.caching=true, no acknowledged record that
+// any replica still held may be lost. Exits with 1 otherwise, and then keeps the files.
 //
 // usage: scripts/deno run -A scripts/kills/power_cuts.ts --seed 1 --rounds 3
 
@@ -21,6 +22,7 @@ import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import type { ClusterBroker } from "../harness/brokers/cluster_broker.ts";
 import { numberFlags } from "./flags.ts";
+import { forgetKernel, loseJournaledWrites } from "./page_cache.ts";
 
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
@@ -32,7 +34,7 @@ const FIRST_SEGMENT = `${"0".repeat(20)}.log`;
 const random = new SimRandom(flags.seed);
 const work = await Deno.makeTempDir({ prefix: "kq-power-cuts-" });
 const problems: string[] = [];
-const topics = ["cached", "flushed"].map((name) => ({
+const topics = ["cached", "durable"].map((name) => ({
   name,
   acknowledged: new Set<string>(),
   /** The offset after the highest acknowledged one. */
@@ -41,6 +43,7 @@ const topics = ["cached", "flushed"].map((name) => ({
   destroyed: new Set<string>(),
 }));
 type Topic = typeof topics[number];
+let replayedBytes = 0;
 
 function problem(text: string): void {
   console.log(`PROBLEM ${text}`);
@@ -70,14 +73,14 @@ function valuesOn(
   );
 }
 
-/** Records below this offset are on disk. With flush.messages=1 that is all acknowledged records. */
+/** Records below this offset are on disk. By default, that is all acknowledged records. */
 function syncedEnd(broker: ClusterBroker, topic: Topic): number {
   const path = `${broker.dataDirectory}/recovery-point-offset-checkpoint`;
   const text = new TextDecoder().decode(readIfPresent(path));
   const point = new RegExp(`^${topic.name} 0 (\\d+)$`, "m").exec(text)?.[1];
   return Math.max(
     Number(point ?? 0),
-    topic.name === "flushed" ? topic.acknowledgedEnd : 0,
+    topic.name === "durable" ? topic.acknowledgedEnd : 0,
   );
 }
 
@@ -109,14 +112,12 @@ async function cutPower(round: number): Promise<void> {
   await Promise.all(victims.map((broker) => broker.end("SIGKILL")));
   // Let acknowledgements that were sent before the cut arrive.
   await pause(200);
-  const [cached, flushed] = topics;
+  const [cached, durable] = topics;
   const before = valuesOn(victims, cached);
   const damages = victims.map((broker) => {
-    for (const name of [".kq-boot", ".kq-registration"]) {
-      const path = `${broker.dataDirectory}/${name}`;
-      if (readIfPresent(path).length > 0) Deno.removeSync(path);
-    }
-    damage(broker, flushed);
+    damage(broker, durable);
+    replayedBytes += loseJournaledWrites(broker.dataDirectory);
+    forgetKernel(broker.dataDirectory);
     return `broker ${broker.id} ${damage(broker, cached)}`;
   });
   for (const value of before.difference(valuesOn(cluster.brokers, cached))) {
@@ -199,8 +200,8 @@ try {
     name,
     partitionCount: 1,
     replicationFactor: 3,
-    configs: name === "flushed"
-      ? { "flush.messages": "1" }
+    configs: name === "cached"
+      ? { "write.caching": "true" }
       : {} as Record<string, string>,
   })));
   admin.close();
@@ -220,6 +221,7 @@ try {
       checkReplicas(topic, expected[i]);
     }
   }
+  if (replayedBytes === 0) problem("no cut has left anything to the journal");
 } catch (error) {
   problem(String(error));
 } finally {
@@ -234,6 +236,7 @@ for (const { name, acknowledged, destroyed } of topics) {
     } of them on no disk after a cut`,
   );
 }
+console.log(`${replayedBytes} bytes came back from the journals`);
 if (problems.length === 0) await cluster.remove();
 else console.log(`The files are in ${work}`);
 Deno.exitCode = problems.length === 0 ? 0 : 1;

@@ -16,10 +16,10 @@ make_disk() {
   rm -rf guest
 }
 
-# boot [QEMU_OPTION…]: $qemu is then its process. The loopback ports $port+1 and $port+2 lead to the same ports of the guest.
+# boot [QEMU_OPTION…]: $qemu is then its process. The loopback ports $port+1 to $port+3 lead to the same ports of the guest.
 boot() {
   local network=user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:$port-:22 each
-  for each in $((port + 1)) $((port + 2)); do network+=,hostfwd=tcp:127.0.0.1:$each-:$each; done
+  for each in $(seq $((port + 1)) $((port + 3))); do network+=,hostfwd=tcp:127.0.0.1:$each-:$each; done
   rm -f console.log ssh.sock
   # Without KVM: inside some virtual machines, qemu accepts /dev/kvm and the guest never boots.
   qemu-system-x86_64 -accel tcg,tb-size=1024 -cpu Westmere,+rdrand -m 3072 -display none -no-reboot -serial file:console.log \

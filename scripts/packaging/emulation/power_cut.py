@@ -12,6 +12,7 @@ import signal
 import threading
 import time
 import traceback
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -19,7 +20,7 @@ from pathlib import Path
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-FLUSHED = {"flush.messages": "1", "segment.bytes": "1048576"}
+SMALL_SEGMENTS = {"segment.bytes": "1048576"}
 PARTITIONS = (0, 1)
 TIMEOUT_SECONDS = 600
 is_cut = threading.Event()
@@ -29,8 +30,9 @@ is_cut = threading.Event()
 class Acknowledged:
     """What a broker has acknowledged before the cut."""
 
-    records: dict[tuple[int, int], str] = field(default_factory=dict)
+    records: dict[str, dict[tuple[int, int], str]] = field(default_factory=lambda: defaultdict(dict))
     transactions: list[str] = field(default_factory=list)
+    offset: int = 0
     topics: list[str] = field(default_factory=list)
 
 
@@ -52,17 +54,16 @@ class Broker:
         producer.init_transactions(TIMEOUT_SECONDS)
         return producer
 
-    def write_records(self, topic: str) -> Iterator[None]:
+    def write_records(self, topic: str, step_count: int) -> Iterator[None]:
         def delivered(error: KafkaError | None, record: Message) -> None:
             if error:
                 raise KafkaException(error)
-            if topic == "flushed":
-                self.acknowledged.records[record.partition(), record.offset()] = record.key().decode()
+            self.acknowledged.records[topic][record.partition(), record.offset()] = record.key().decode()
 
         producer = Producer({**self.config, "enable.idempotence": True})
         for number in itertools.count(1):
             producer.produce(topic, b"x" * 1000, str(number), on_delivery=delivered)
-            if number % 250 == 0:
+            if number % step_count == 0:
                 producer.flush()
                 yield
 
@@ -74,12 +75,29 @@ class Broker:
             self.acknowledged.transactions.append(key)
             yield
 
+    def commit_offsets(self) -> Iterator[None]:
+        consumer = Consumer({**self.config, "group.id": "commits", "socket.timeout.ms": 300_000})
+        for number in itertools.count(1):
+            try:
+                consumer.commit(offsets=[TopicPartition("small", 0, number)], asynchronous=False)
+            except KafkaException:
+                # An emulated coordinator can take longer to start than a commit waits for it.
+                continue
+            self.acknowledged.offset = number
+            yield
+
     def start_writers(self) -> list[Iterator[None]]:
-        """Returns writers that have already written enough to roll a segment of each flushed partition."""
-        for topic in ("flushed", "transactions", "known", "fresh"):
-            self.create(topic, FLUSHED)
-        self.create("unflushed", {})
-        writers = [self.write_records("flushed"), self.write_records("unflushed"), self.write_transactions("transactions")]
+        """Returns writers that have already rolled a segment. Large batches are synced in their segment, and small ones in the journal."""
+        for topic in ("large", "small", "transactions", "known", "fresh"):
+            self.create(topic, SMALL_SEGMENTS)
+        self.create("cached", {"write.caching": "true"})
+        writers = [
+            self.write_records("large", 250),
+            self.write_records("small", 20),
+            self.write_records("cached", 20),
+            self.write_transactions("transactions"),
+            self.commit_offsets(),
+        ]
         for writer in writers * 10:
             next(writer)
         return writers
@@ -116,11 +134,13 @@ class Broker:
         """Yields the name, the wanted value and the actual value of each check."""
         topics = self.admin.list_topics(timeout=TIMEOUT_SECONDS).topics
         yield "lost topics", [], [topic for topic in self.acknowledged.topics if topic not in topics]
-        records = self.read_committed("flushed")
-        yield "lost flushed records", 0, len(self.acknowledged.records.items() - records.items())
-        yield "duplicate flushed records", 0, len(records) - len(set(records.values()))
-        records = self.read_committed("unflushed")
-        yield "duplicate unflushed records", 0, len(records) - len(set(records.values()))
+        for topic, acknowledged in self.acknowledged.records.items():
+            records = self.read_committed(topic)
+            if topic != "cached":
+                yield f"lost records of {topic}", 0, len(acknowledged.items() - records.items())
+            yield f"duplicate records of {topic}", 0, len(records) - len(set(records.values()))
+        [committed] = Consumer({**self.config, "group.id": "commits"}).committed([TopicPartition("small", 0)], TIMEOUT_SECONDS)
+        yield "lost offset commits", 0, max(0, self.acknowledged.offset - max(0, committed.offset))
         keys = self.commit_and_read("transactions", "after")
         yield "lost transactions", [], [key for key in [*self.acknowledged.transactions, "after"] if key not in keys]
         yield "partial transactions", [], [key for key in keys if keys.count(key) != len(PARTITIONS)]
@@ -177,8 +197,9 @@ def check(brokers: list[Broker]) -> None:
     results = []
     for broker in brokers:
         where, acknowledged = f"power cut on {broker.name}", broker.acknowledged
-        assert acknowledged.records and acknowledged.transactions
-        print(f"{where}: checking {len(acknowledged.records)} flushed records and {len(acknowledged.transactions)} transactions")
+        counts = {topic: len(records) for topic, records in acknowledged.records.items()}
+        assert len(counts) == 3 and acknowledged.transactions and acknowledged.offset
+        print(f"{where}: checking {counts} records, {acknowledged.offset} offset commits and {len(acknowledged.transactions)} transactions")
         for name, wanted, got in broker.checks():
             results.append(wanted == got)
             if wanted != got:
