@@ -6,6 +6,7 @@ export const PREREQUISITES = {
   "Linux x86-64": '[ "$(uname -sm)" = "Linux x86_64" ]',
   "Java and Maven": "command -v java && command -v mvn",
   micromamba: "command -v micromamba",
+  strace: "command -v strace",
   "a Docker engine": "docker info",
   "the git history": '[ "$(git rev-parse --is-shallow-repository)" = false ]',
 } as const;

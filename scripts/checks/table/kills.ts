@@ -76,6 +76,12 @@ export const kills: readonly Check[] = [
     isInGate: true,
   },
   {
+    name: "each response follows its sync",
+    short: [`${RUN} scripts/checks/synced_responses/main.ts`, 10],
+    needs: ["Linux x86-64", "strace"],
+    printsCounts: true,
+  },
+  {
     name: "kills of brokers between which partitions move",
     short: [
       `${RUN} scripts/kills/reassign_kills.ts --seed $SEED --moves 2 --partitions 8`,
