@@ -555,7 +555,7 @@ export const brokerRowsUsed = {
     importance: "high",
     dynamic: "cluster-wide",
     doc: "Number of records after which a log is fsynced; 1 makes every " +
-      "response wait for the disk, which can cost over half of the throughput.",
+      "write wait for the disk, also with acks=1 or `write.caching`.",
   },
   "log.flush.interval.ms": {
     type: "long",

@@ -141,8 +141,7 @@ export const topicConfig = configTable({
     dynamic: "cluster-wide",
     synonyms: ["log.flush.interval.messages"],
     doc: "Number of records after which the log is fsynced; 1 makes every " +
-      "response wait for the disk, which can cost over half of the throughput " +
-      "(docs/reference/performance.md#the-cost-of-durability).",
+      "write wait for the disk, also with acks=1 or `write.caching`.",
   },
   "flush.ms": {
     type: "long",
