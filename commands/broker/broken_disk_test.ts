@@ -4,6 +4,7 @@
 import { equal, match, ok } from "node:assert/strict";
 import { MIB } from "../../core/platform/base/units.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
+import { LARGE_BYTES } from "../../core/log/journal/journal_rules.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import {
   batchOf,
@@ -77,10 +78,13 @@ Deno.test({
         KQ_TEST_FAILING_SYNCS: control,
       };
       let broker = await startBrokerProcess(properties, env);
-      await createTopic(broker, "t", 3, { "flush.messages": "1" });
+      await createTopic(broker, "t", 3);
       let client = await connect(broker);
+      // A large batch is synced in its segment. The library cannot fail the journal's direct writes.
       const produce = (partition: number) =>
-        produceOne(client, "t", batchOf(["a"]), { partition });
+        produceOne(client, "t", batchOf(["a".repeat(LARGE_BYTES)]), {
+          partition,
+        });
       for (const index of [0, 1, 2]) {
         equal((await produce(index)).errorCode, NONE);
       }
