@@ -31,9 +31,9 @@ export interface ConsumerSettings {
   readonly isBulk?: boolean;
   readonly pollRecordsMax: number;
   readonly isolationLevel: IsolationLevel;
-  /** For a program that uses the library, and has not chosen its isolation level. */
-  readonly warnsOfAborted?: boolean;
   readonly offsetReset: OffsetReset;
+  /** Whether a position that retention has deleted moves to the log start offset, in spite of `offsetReset`. */
+  readonly resumesAtOldest?: boolean;
   readonly checksCrcs: boolean;
   /** Not configurable by a setting: for kq code that needs records in another form. */
   readonly readRecord?: DecodeBatchOptions["read"];
@@ -45,10 +45,11 @@ export interface ConsumerSettings {
 }
 
 /** For kq's own consumers. */
-export type ConsumerOverrides = Pick<
-  ConsumerSettings,
-  "readRecord" | "isBulk" | "warnsOfAborted"
->;
+export interface ConsumerOverrides
+  extends Pick<ConsumerSettings, "readRecord" | "isBulk"> {
+  /** The library's defaults in place of Java's: no aborted records, and no skip after retention. */
+  readonly hasLibraryDefaults?: boolean;
+}
 
 /** It bounds the memory for each broker, and allows 160 MB/s over a round trip of 50 ms. */
 const BULK_FETCH_BYTES = 8_000_000;
@@ -96,7 +97,8 @@ export interface GroupSettings {
  */
 export function readConsumerSettings(
   texts: ConfigTexts,
-  { readRecord, isBulk = false, warnsOfAborted }: ConsumerOverrides = {},
+  { readRecord, isBulk = false, hasLibraryDefaults = false }:
+    ConsumerOverrides = {},
 ): ConsumerSettings {
   const values = readClientConfig(consumerConfig, texts);
   const client = clientSettings(values, {
@@ -107,6 +109,8 @@ export function readConsumerSettings(
     !["fetch.min.bytes", "fetch.max.bytes", "max.partition.fetch.bytes"].some((
       key,
     ) => configMap(texts).has(key));
+  const takesLibraryDefault = (key: string): boolean =>
+    hasLibraryDefaults && !configMap(texts).has(key);
   return {
     client: isBulk
       ? { ...client, memory: { fetched: new FrameMemory() } }
@@ -119,9 +123,11 @@ export function readConsumerSettings(
     fetchMaxWaitMs: values["fetch.max.wait.ms"],
     partitionFetchMaxBytes: values["max.partition.fetch.bytes"],
     pollRecordsMax: values["max.poll.records"],
-    isolationLevel: values["isolation.level"] as IsolationLevel,
-    warnsOfAborted: warnsOfAborted && !configMap(texts).has("isolation.level"),
+    isolationLevel: takesLibraryDefault("isolation.level")
+      ? "read_committed"
+      : values["isolation.level"] as IsolationLevel,
     offsetReset: values["auto.offset.reset"] as OffsetReset,
+    resumesAtOldest: takesLibraryDefault("auto.offset.reset"),
     checksCrcs: values["check.crcs"],
     rack: values["client.rack"],
     group: groupSettings(values, configMap(texts)),

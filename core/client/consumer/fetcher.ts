@@ -26,7 +26,6 @@ import {
   type SessionRequest,
 } from "./fetch_session.ts";
 import { FetchedData, sizeOfCutBatch } from "./fetched_data.ts";
-import { AbortedRecordsWarning } from "./aborted_records.ts";
 import { isolationCode } from "../list_offsets.ts";
 import { type ClusterNode, NO_TOPIC_ID, partitionKey } from "../metadata.ts";
 import type { PartitionPosition } from "./position.ts";
@@ -73,15 +72,9 @@ export class Fetcher {
   readonly #sources = new Map<number, Source>();
   /** The reusable memory of responses whose records may still be in use. */
   readonly #frames = new Set<ArrayBufferLike>();
-  readonly #aborted: AbortedRecordsWarning | undefined;
 
   constructor(parts: FetcherParts) {
     this.#parts = parts;
-    if (parts.settings.warnsOfAborted) {
-      this.#aborted = new AbortedRecordsWarning((line) =>
-        parts.cluster.host.warn?.(line)
-      );
-    }
   }
 
   /**
@@ -386,8 +379,7 @@ export class Fetcher {
           : null,
         checksCrcs,
         readRecord,
-        onTransactional: position.onTransactional ??
-          this.#aborted?.note.bind(this.#aborted, position),
+        onTransactional: position.onTransactional,
       }),
     );
   }

@@ -38,6 +38,7 @@ const EPOCH_VERSION_MIN = 3;
 export interface OffsetFinderOptions {
   readonly isolationLevel: IsolationLevel;
   readonly offsetReset: OffsetReset;
+  readonly resumesAtOldest?: boolean;
 }
 
 /**
@@ -66,11 +67,28 @@ export async function findPositions(
   }
   const generations = asked.map(({ position }) => position.generation);
   const found = await offsetsOrEnd(cluster, asked, options.isolationLevel);
+  const isByPolicy = (i: number): boolean =>
+    asked[i].position.generation === generations[i] &&
+    asked[i].position.resetTarget === null;
+  // A position before the end of the log would skip records on its way there.
+  const resumed = found.flatMap((end, i) => {
+    const before = asked[i].position.offsetBeforeReset;
+    const wouldSkip = !(end instanceof Error) && before >= 0 &&
+      before < end.offset;
+    return options.resumesAtOldest && isByPolicy(i) && wouldSkip ? [i] : [];
+  });
+  if (resumed.length > 0) {
+    const firsts = await offsetsOrEnd(
+      cluster,
+      resumed.map((i) => ({ ...asked[i], timestampMs: OffsetAt.earliest })),
+      options.isolationLevel,
+    );
+    resumed.forEach((i, j) => found[i] = firsts[j]);
+  }
   if (onResetToEnd !== undefined && options.offsetReset === "latest") {
     await onResetToEnd(found.flatMap((result, i) => {
-      const { topic, partition, generation, resetTarget } = asked[i].position;
-      const isByPolicy = generation === generations[i] && resetTarget === null;
-      return result instanceof Error || !isByPolicy
+      const { topic, partition } = asked[i].position;
+      return result instanceof Error || !isByPolicy(i) || resumed.includes(i)
         ? []
         : [{ topic, partition, offset: result.offset }];
     }));
@@ -84,12 +102,12 @@ export async function findPositions(
     if (
       position.resetTarget === null && before >= 0 && before !== result.offset
     ) {
+      const move = result.offset > before ? "skips" : "goes back";
       cluster.host.warn?.(
-        `Offset ${before} of ${partitionKey(position)} is out of range; with ` +
-          `auto.offset.reset=${options.offsetReset}, the consumer ` +
-          `${
-            result.offset > before ? "skips" : "goes back"
-          } to offset ${result.offset}`,
+        `Offset ${before} of ${partitionKey(position)} is out of range; ` +
+          (resumed.includes(i)
+            ? `the consumer continues at the oldest record, offset ${result.offset}`
+            : `with auto.offset.reset=${options.offsetReset}, the consumer ${move} to offset ${result.offset}`),
       );
     }
     position.seek(result.offset, result.leaderEpoch);

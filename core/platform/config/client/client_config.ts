@@ -230,7 +230,8 @@ export const consumerConfig = configTable({
     oneOf: ["latest", "earliest", "none"],
     importance: "medium",
     doc:
-      "Where to read when there is no valid offset: earliest, latest, or none for an error.",
+      "Where to read when there is no valid offset: earliest, latest, or none for an error. " +
+      "Unless it is set, the library's consumers continue at the oldest record if retention has deleted their offset.",
   },
   "bootstrap.servers": {
     type: "list",
@@ -342,7 +343,8 @@ export const consumerConfig = configTable({
     default: "read_uncommitted",
     oneOf: ["read_committed", "read_uncommitted"],
     importance: "medium",
-    doc: "Whether to read records of open and aborted transactions.",
+    doc: "Whether to read records of open and aborted transactions. " +
+      "The library's consumers and stream applications default to read_committed.",
   },
   "key.deserializer": unused("class", null, "high"),
   "max.partition.fetch.bytes": {
