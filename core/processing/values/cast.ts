@@ -1,5 +1,6 @@
 // Type conversions: explicit (CAST) and implicit.
 
+import { fitBigint, fitInt } from "./integers.ts";
 import { hasRounded } from "./rounded.ts";
 import { decodeBase64 } from "../../platform/base/bytes.ts";
 import {
@@ -41,10 +42,17 @@ const WIDTH: { readonly [kind: string]: number } = {
 
 const same: Cast = (value) => value;
 
+/** Is called with each value inside an ARRAY, MAP or STRUCT that a cast has turned into NULL. */
+type OnFailedItem = (item: Value) => void;
+
 /** The explicit CAST; `null` if there is no conversion between the types. */
-export function castTo(from: SqlType, to: SqlType): Cast | null {
+export function castTo(
+  from: SqlType,
+  to: SqlType,
+  onFailedItem?: OnFailedItem,
+): Cast | null {
   if (from === to || sameType(from, to) && !hasRounded(from)) return same;
-  const cast = castValue(from, to);
+  const cast = castValue(from, to, onFailedItem);
   return cast === null ? null : (value) => value === null ? null : cast(value);
 }
 
@@ -80,7 +88,11 @@ function isWider(from: SqlType, to: SqlType): boolean {
   return false;
 }
 
-function castValue(from: SqlType, to: SqlType): Cast | null {
+function castValue(
+  from: SqlType,
+  to: SqlType,
+  onFailedItem?: OnFailedItem,
+): Cast | null {
   if (to.kind === "STRING") return from.kind === "BYTES" ? null : textOf(from);
   if (preciseDigits(from) !== null && to.kind === "TIME") {
     return (value) => parseTime((value as string).split("T")[1]);
@@ -96,12 +108,12 @@ function castValue(from: SqlType, to: SqlType): Cast | null {
       return (value) => value as number * DAY_MS;
   }
   if (from.kind === "ARRAY" && to.kind === "ARRAY") {
-    const item = castTo(from.item, to.item);
+    const item = itemCast(from.item, to.item, onFailedItem);
     return item && ((value) => (value as readonly Value[]).map(item));
   }
   if (from.kind === "MAP" && to.kind === "MAP") {
-    const key = castTo(from.key, to.key);
-    const item = castTo(from.value, to.value);
+    const key = itemCast(from.key, to.key, onFailedItem);
+    const item = itemCast(from.value, to.value, onFailedItem);
     return key && item && ((value) =>
       new Map(
         [...value as ReadonlyMap<Value, Value>].map((
@@ -110,14 +122,29 @@ function castValue(from: SqlType, to: SqlType): Cast | null {
       ));
   }
   return from.kind === "STRUCT" && to.kind === "STRUCT"
-    ? structCast(from.fields, to.fields)
+    ? structCast(from.fields, to.fields, onFailedItem)
     : null;
+}
+
+function itemCast(
+  from: SqlType,
+  to: SqlType,
+  onFailedItem?: OnFailedItem,
+): Cast | null {
+  const cast = castTo(from, to, onFailedItem);
+  if (cast === null || onFailedItem === undefined) return cast;
+  return (item) => {
+    const result = cast(item);
+    if (result === null && item !== null) onFailedItem(item);
+    return result;
+  };
 }
 
 /** Matches fields by name; missing ones are NULL. */
 function structCast(
   from: readonly Field[],
   to: readonly Field[],
+  onFailedItem?: OnFailedItem,
 ): Cast | null {
   const casts: Cast[] = [];
   for (const { name, type } of to) {
@@ -126,7 +153,7 @@ function structCast(
       casts.push(() => null);
       continue;
     }
-    const cast = castTo(from[index].type, type);
+    const cast = itemCast(from[index].type, type, onFailedItem);
     if (cast === null) return null;
     casts.push((value) => cast((value as readonly Value[])[index]));
   }
@@ -200,10 +227,10 @@ function numberCast(from: SqlType, to: SqlType): Cast {
   }
   if (from.kind === "DOUBLE") return fromDouble(to);
   if (from.kind === "DECIMAL") return fromDecimal(from, to);
-  // INT or BIGINT, which wrap as Java's do.
+  // INT or BIGINT.
   switch (to.kind) {
     case "INT":
-      return (value) => Number(BigInt.asIntN(32, value as bigint));
+      return (value) => fitInt(Number(value));
     case "BIGINT":
       return (value) => BigInt(value as number);
     case "DOUBLE":
@@ -223,9 +250,9 @@ function fromDecimal({ scale }: DecimalType, to: SqlType): Cast {
   const one = powerOfTen(scale);
   switch (to.kind) {
     case "INT":
-      return (value) => Number(BigInt.asIntN(32, value as bigint / one));
+      return (value) => fitInt(Number(value as bigint / one));
     case "BIGINT":
-      return (value) => BigInt.asIntN(64, value as bigint / one);
+      return (value) => fitBigint(value as bigint / one);
     case "DOUBLE":
       return (value) => decimalToDouble(value as bigint, scale);
     default: {
@@ -236,23 +263,16 @@ function fromDecimal({ scale }: DecimalType, to: SqlType): Cast {
   }
 }
 
-const INT_MAX = 2 ** 31 - 1;
-
-/** The fraction is truncated, and values out of range are clamped. */
+/** The fraction is truncated. */
 function fromDouble(to: SqlType): Cast {
   switch (to.kind) {
     case "INT":
-      return (value) =>
-        Number.isNaN(value) ? 0 : Math.trunc(
-          Math.max(-INT_MAX - 1, Math.min(value as number, INT_MAX)),
-        );
+      return (value) => fitInt(Math.trunc(value as number));
     case "BIGINT":
-      return (value) => {
-        const number = value as number;
-        if (Number.isNaN(number)) return 0n;
-        if (number >= 2 ** 63) return 2n ** 63n - 1n;
-        return number <= -(2 ** 63) ? -(2n ** 63n) : BigInt(Math.trunc(number));
-      };
+      return (value) =>
+        Number.isFinite(value)
+          ? fitBigint(BigInt(Math.trunc(value as number)))
+          : null;
     default: {
       const decimal = to as DecimalType;
       return (value) => {
@@ -308,8 +328,12 @@ function commonTimeText(a: SqlType, b: SqlType): SqlType | null {
   return a.kind === b.kind ? TIME_TEXT : null;
 }
 
-/** Like `castTo`, but a value that does not fit the target becomes `null` instead of wrapping. */
-export function checkedCast(from: SqlType, to: SqlType): Cast | null {
+/** Like `castTo`, with the casts and the booleans of standard SQL. */
+export function checkedCast(
+  from: SqlType,
+  to: SqlType,
+  onFailedItem?: OnFailedItem,
+): Cast | null {
   if (from.kind === "BOOLEAN" && isNumber(to)) {
     const widen = castTo({ kind: "INT" }, to)!;
     return (value) => value === null ? null : widen(Number(value));
@@ -320,7 +344,6 @@ export function checkedCast(from: SqlType, to: SqlType): Cast | null {
   if (from.kind === "BIGINT" && to.kind === "TIMESTAMP") {
     return (value) => typeof value === "bigint" ? Number(value) : null;
   }
-  const cast = castTo(from, to);
   if (from.kind === "STRING" && to.kind === "BOOLEAN") {
     return (value) => {
       const text = (value as string | null)?.trim() ?? "";
@@ -328,16 +351,5 @@ export function checkedCast(from: SqlType, to: SqlType): Cast | null {
       return /^(f|false|n|no|0)$/i.test(text) ? false : null;
     };
   }
-  const isWhole = to.kind === "INT" || to.kind === "BIGINT";
-  const alwaysFits = isWider(from, to) && (from !== ROUNDED || to === ROUNDED);
-  if (cast === null || !isWhole || !isNumber(from) || alwaysFits) return cast;
-  const one = from.kind === "DECIMAL" ? powerOfTen(from.scale) : 1n;
-  const end = to.kind === "INT" ? 2 ** 31 : 2 ** 63;
-  return (value) => {
-    if (value === null) return null;
-    const whole = typeof value === "bigint"
-      ? value / one
-      : Math.trunc(value as number);
-    return whole >= -end && whole < end ? cast(value) : null;
-  };
+  return castTo(from, to, onFailedItem);
 }

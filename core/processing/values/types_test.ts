@@ -7,10 +7,10 @@ Deno.test("expressions have the types and results of SQL", () => {
   const session = new SqlSession();
   const results: readonly (readonly [string, string, string])[] = [
     ["1 + 2", "INTEGER", "3"],
-    ["2147483647 + 1", "INTEGER", "-2147483648"],
+    ["2147483647 + 1", "INTEGER", "null"],
     ["7 / 2", "INTEGER", "3"],
     ["-7 % 3", "INTEGER", "-1"],
-    ["9223372036854775807 + 1", "BIGINT", "-9223372036854775808"],
+    ["9223372036854775807 + 1", "BIGINT", "null"],
     ["-9223372036854775808", "BIGINT", "-9223372036854775808"],
     ["1.5 + 2.25", "DECIMAL(4, 2)", "3.75"],
     ["1.5 * 2.25", "DECIMAL(6, 3)", "3.375"],
@@ -43,8 +43,8 @@ Deno.test("expressions have the types and results of SQL", () => {
     ["CAST(2.5 AS DECIMAL(3, 0))", "DECIMAL(3, 0)", "3"],
     ["CAST(99.5 AS DECIMAL(2, 0))", "DECIMAL(2, 0)", "null"],
     ["CAST(-1.9e0 AS INT)", "INTEGER", "-1"],
-    ["CAST(1e30 AS INT)", "INTEGER", "2147483647"],
-    ["CAST(4294967297 AS INT)", "INTEGER", "1"],
+    ["CAST(1e30 AS INT)", "INTEGER", "null"],
+    ["CAST(4294967297 AS INT)", "INTEGER", "null"],
     ["CAST(1e10 AS STRING)", "STRING", "1.0E10"],
     [
       "CAST(CAST('2024-05-01T10:11:12.5' AS TIMESTAMP) AS TIME)",

@@ -11,6 +11,11 @@ const REASONS: readonly (readonly [string, RegExp, string])[] = [
     "the same DOUBLE: kq writes its shortest digits, the case has one more",
   ],
   [
+    "cast",
+    /^(array<bigint> to array<int>|map to map with different value type)$/,
+    "an integer that overflows is NULL and a processing error; ksqlDB wraps it",
+  ],
+  [
     "greatest",
     /decimal widening/,
     "the same number: a DECIMAL always has the scale of its column",

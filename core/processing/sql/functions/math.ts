@@ -1,5 +1,6 @@
 // Functions of numbers.
 
+import { fitBigint, fitInt, overflowText } from "../../values/integers.ts";
 import { roundedValue } from "../../values/rounded.ts";
 import { castTo } from "../../values/cast.ts";
 import { powerOfTen, readDecimal } from "../../values/decimal.ts";
@@ -8,6 +9,7 @@ import {
   BIGINT,
   type DecimalType,
   DOUBLE,
+  INT,
   ROUNDED,
   type SqlType,
 } from "../../values/sql_type.ts";
@@ -23,6 +25,14 @@ function ofDouble(
 ): FunctionRow {
   return { signature: `${name}(DOUBLE) DOUBLE`, does, f };
 }
+
+function overflow(type: SqlType): never {
+  throw new RangeError(`the result ${overflowText(type)}`);
+}
+
+const asInt = (value: bigint): number => fitInt(Number(value)) ?? overflow(INT);
+const asBigint = (value: bigint): bigint =>
+  fitBigint(value) ?? overflow(BIGINT);
 
 /** A rounding mode. */
 type Cut = (unscaled: bigint, divisor: bigint) => bigint;
@@ -57,7 +67,7 @@ function cutting(name: string, does: string, cut: Cut): FunctionRow[] {
     { signature: `${name}(BIGINT) BIGINT`, f: (x) => x },
     {
       signature: `${name}(DOUBLE) BIGINT`,
-      f: (x: number) => toBigint(cutDouble(cut, x, 0)),
+      f: (x: number) => toBigint(cutDouble(cut, x, 0)) ?? overflow(BIGINT),
     },
     {
       signature: `${name}(DECIMAL) DECIMAL`,
@@ -78,12 +88,11 @@ function cutting(name: string, does: string, cut: Cut): FunctionRow[] {
     {
       signature: `${name}(INT, INT) INT`,
       f: (x: number, digits: number) =>
-        Number(BigInt.asIntN(32, cutDecimal(cut, BigInt(x), 0, digits))),
+        asInt(cutDecimal(cut, BigInt(x), 0, digits)),
     },
     {
       signature: `${name}(BIGINT, INT) BIGINT`,
-      f: (x: bigint, digits: number) =>
-        BigInt.asIntN(64, cutDecimal(cut, x, 0, digits)),
+      f: (x: bigint, digits: number) => asBigint(cutDecimal(cut, x, 0, digits)),
     },
     {
       signature: `${name}(DECIMAL, INT) DECIMAL`,
@@ -132,11 +141,11 @@ function keeping(
     {
       signature: `${name}(INT) INT`,
       does,
-      f: (x: number) => Number(BigInt.asIntN(32, f.whole(BigInt(x)))),
+      f: (x: number) => asInt(f.whole(BigInt(x))),
     },
     {
       signature: `${name}(BIGINT) BIGINT`,
-      f: (x: bigint) => BigInt.asIntN(64, f.whole(x)),
+      f: (x: bigint) => asBigint(f.whole(x)),
     },
     { signature: `${name}(DOUBLE) DOUBLE`, f: f.double },
     {

@@ -1,10 +1,11 @@
-// `+ - * / %` and signs: INT and BIGINT wrap as Java's do, DECIMAL is exact, an
-// undefined result is NULL.
+// `+ - * / %` and signs. DECIMAL is exact. A result that is undefined, or overflows INT or
+// BIGINT, is NULL and counts as a failure.
 
 import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
 import { castTo } from "../../values/cast.ts";
 import { calculation, decimalOf, numberResult } from "../../values/decimal.ts";
+import { fitBigint, fitInt, overflowText } from "../../values/integers.ts";
 import {
   BIGINT,
   DOUBLE,
@@ -20,21 +21,23 @@ import type { Compiled, Evaluate, Faults } from "./scope.ts";
 
 export type Arithmetic = "+" | "-" | "*" | "/" | "%";
 
-const INTS: { readonly [K in Arithmetic]: (a: number, b: number) => number } = {
-  "+": (a, b) => (a + b) | 0,
-  "-": (a, b) => (a - b) | 0,
-  "*": Math.imul,
-  "/": (a, b) => (a / b) | 0,
+const INTS: {
+  readonly [K in Arithmetic]: (a: number, b: number) => number | null;
+} = {
+  "+": (a, b) => fitInt(a + b),
+  "-": (a, b) => fitInt(a - b),
+  "*": (a, b) => fitInt(a * b),
+  "/": (a, b) => fitInt(Math.trunc(a / b)),
   "%": (a, b) => (a % b) | 0,
 };
 
 const BIGINTS: {
-  readonly [K in Arithmetic]: (a: bigint, b: bigint) => bigint;
+  readonly [K in Arithmetic]: (a: bigint, b: bigint) => bigint | null;
 } = {
-  "+": (a, b) => BigInt.asIntN(64, a + b),
-  "-": (a, b) => BigInt.asIntN(64, a - b),
-  "*": (a, b) => BigInt.asIntN(64, a * b),
-  "/": (a, b) => BigInt.asIntN(64, a / b),
+  "+": (a, b) => fitBigint(a + b),
+  "-": (a, b) => fitBigint(a - b),
+  "*": (a, b) => fitBigint(a * b),
+  "/": (a, b) => fitBigint(a / b),
   "%": (a, b) => a % b,
 };
 
@@ -83,20 +86,22 @@ export function calculate(
     ? BIGINT
     : numberResult(operator, a, b);
   const calculated = operation(operator, a, b, type);
-  const noResult = () => {
+  const fail = (problem: string): null => {
     faults.count++;
     faults.last = `${expressionText(left.expression)} ${operator} ${
       expressionText(right.expression)
-    } has no exact result`;
+    } ${problem}`;
     return null;
   };
-  const isRisky = (operator === "/" || operator === "%") &&
-    type.kind !== "DOUBLE";
-  const safe = !isRisky
-    ? calculated
-    : type.kind === "DECIMAL"
-    ? (x: Value, y: Value) => calculated(x, y) ?? noResult()
-    : (x: Value, y: Value) => y == 0 ? noResult() : calculated(x, y);
+  const divides = operator === "/" || operator === "%";
+  const safe = isWhole(type)
+    ? (x: Value, y: Value) =>
+      divides && y == 0
+        ? fail("has no exact result")
+        : calculated(x, y) ?? fail(overflowText(type))
+    : divides && type.kind === "DECIMAL"
+    ? (x: Value, y: Value) => calculated(x, y) ?? fail("has no exact result")
+    : calculated;
   const x = converted(left.compiled, type);
   const y = converted(right.compiled, type);
   return { type, f: nullable(x, y, safe), isConstant: false };
@@ -160,7 +165,10 @@ function strict(
 }
 
 /** `-e` */
-export function negate({ compiled, expression }: Side): Compiled {
+export function negate(
+  { compiled, expression }: Side,
+  faults: Faults,
+): Compiled {
   const { type, f } = compiled;
   if (type === null || !isNumber(type)) {
     throw new SqlError(
@@ -171,17 +179,23 @@ export function negate({ compiled, expression }: Side): Compiled {
     );
   }
   const by: (value: Value) => Value = type.kind === "INT"
-    ? (value) => (-(value as number)) | 0
+    ? (value) => fitInt(-(value as number))
     : type.kind === "DOUBLE"
     ? (value) => -(value as number)
     : type.kind === "BIGINT"
-    ? (value) => BigInt.asIntN(64, -(value as bigint))
+    ? (value) => fitBigint(-(value as bigint))
     : (value) => -(value as bigint);
   return {
     type: type === DOUBLE ? DOUBLE : type,
     f: (row) => {
       const value = f(row);
-      return value === null ? null : by(value);
+      if (value === null) return null;
+      const result = by(value);
+      if (result === null) {
+        faults.count++;
+        faults.last = `-${expressionText(expression)} ${overflowText(type)}`;
+      }
+      return result;
     },
     isConstant: false,
   };

@@ -82,7 +82,7 @@ export function compile(expression: Expression, scope: Scope): Compiled {
       return { type: BOOLEAN, f: (row) => f(row) !== true, isConstant: false };
     }
     case "negative":
-      return negate(side(expression.of));
+      return negate(side(expression.of), scope.faults);
     case "binary":
       return binary(expression, scope, side);
     case "between": {
@@ -319,7 +319,18 @@ function cast(expression: ExpressionOf<"cast">, scope: Scope): Compiled {
   const to = resolveType(expression.to, scope.types);
   const { type, f, isConstant } = compile(expression.of, scope);
   if (type === null) return { type: to, f: () => null, isConstant: true };
-  const convert = scope.isStandard ? checkedCast(type, to) : castTo(type, to);
+  const { faults } = scope;
+  const fail = (value: Value): void => {
+    faults.count++;
+    faults.last = `${expressionText(expression)} failed for ${
+      typeof value === "string" ? JSON.stringify(value) : String(value)
+    }${type === ROUNDED ? `; ${ROUNDED_ADVICE}` : ""}`;
+  };
+  const convert = (scope.isStandard ? checkedCast : castTo)(
+    type,
+    to,
+    expression.isTry ? undefined : fail,
+  );
   if (convert === null) {
     throw new SqlError(
       `${expressionText(expression.of)} is ${
@@ -335,16 +346,10 @@ function cast(expression: ExpressionOf<"cast">, scope: Scope): Compiled {
   if (expression.isTry) {
     return { type: to, f: (row) => convert(f(row)), isConstant: false };
   }
-  const { faults } = scope;
   const convertNoting: Evaluate = (row) => {
     const value = f(row);
     const converted = convert(value);
-    if (converted === null && value !== null) {
-      faults.count++;
-      faults.last = `${expressionText(expression)} failed for ${
-        typeof value === "string" ? JSON.stringify(value) : String(value)
-      }${type === ROUNDED ? `; ${ROUNDED_ADVICE}` : ""}`;
-    }
+    if (converted === null && value !== null) fail(value);
     return converted;
   };
   return { type: to, f: convertNoting, isConstant: false };

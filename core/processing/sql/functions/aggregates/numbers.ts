@@ -1,5 +1,6 @@
 // Aggregates that calculate: COUNT, SUM, AVG, MIN, MAX and statistics.
 
+import { fitBigint, fitInt, overflowText } from "../../../values/integers.ts";
 import { castTo } from "../../../values/cast.ts";
 import { powerOfTen } from "../../../values/decimal.ts";
 import {
@@ -29,13 +30,16 @@ function forNumbers(
   }));
 }
 
-/** Adds numbers of one type; INT and BIGINT wrap. */
+/** Adds numbers of one type. A sum that overflows throws, because its state cannot go on. */
 function adding(type: SqlType): (a: Any, b: Any) => Value {
+  const overflow = (): never => {
+    throw new RangeError(`a sum ${overflowText(type)}`);
+  };
   switch (type.kind) {
     case "INT":
-      return (a, b) => (a + b) | 0;
+      return (a, b) => fitInt(a + b) ?? overflow();
     case "BIGINT":
-      return (a, b) => BigInt.asIntN(64, a + b);
+      return (a, b) => fitBigint(a + b) ?? overflow();
     case "DECIMAL": {
       const end = powerOfTen(type.precision);
       return (a, b) => {
@@ -51,10 +55,6 @@ function adding(type: SqlType): (a: Any, b: Any) => Value {
     default:
       return (a, b) => a + b;
   }
-}
-
-function negating(type: SqlType): (a: Any) => Value {
-  return type.kind === "INT" ? (a) => -a | 0 : (a) => -a;
 }
 
 function zero(type: SqlType): Value {
@@ -75,7 +75,6 @@ function sum(
   valuesOf: (args: readonly Value[]) => readonly Value[],
 ): Aggregator {
   const plus = adding(type);
-  const minus = negating(type);
   const all = (state: State, args: readonly Value[], f: (x: Value) => Value) =>
     valuesOf(args).reduce(
       (total, value) => value === null ? total : plus(total, f(value)),
@@ -85,7 +84,7 @@ function sum(
     stateType: type,
     start: () => zero(type),
     add: (state, args) => all(state, args, (value) => value),
-    undo: (state, args) => all(state, args, minus),
+    undo: (state, args) => all(state, args, (value: Any) => -value),
     merge: plus,
     result: (state) => state,
   };
