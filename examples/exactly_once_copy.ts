@@ -3,7 +3,7 @@
 //
 //   kq streams run examples/exactly_once_copy.ts
 //
-// Readers see it so with isolation.level=read_committed.
+// Java's consumers see it so with isolation.level=read_committed.
 
 import { serdes, streamsBuilder } from "kq";
 

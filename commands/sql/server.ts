@@ -71,7 +71,7 @@ const FLAGS = {
     short: "c",
     many: true,
     value: "KEY=VALUE",
-    doc: "A setting for all queries, such as auto.offset.reset=earliest",
+    doc: "A setting for all queries, such as num.standby.replicas=1",
   },
   "host-name": {
     kind: "text",
@@ -106,6 +106,7 @@ export default command({
       "Write Topic @out",
       on("Topic _confluent-ksql-s*", "Create Read Write"),
       "Read Group _confluent-ksql-s*",
+      "Write TransactionalId _confluent-ksql-s*",
     ].join(", "),
     note:
       "for the server's own user; `s` stands for its service id; purging its repartition topics also needs Delete on them",
@@ -157,7 +158,11 @@ export default command({
       const lock = lockState(host.disk, world.directory);
       const addFunctions = await loadFunctions(context, flags.functions);
       const engine = new Engine(
-        { ...world, functionsHash: hashFunctions(context, flags.functions) },
+        {
+          ...world,
+          functionsHash: hashFunctions(context, flags.functions),
+          guarantee: settings.get("processing.guarantee"),
+        },
         addFunctions(newSqlContext({
           nowMs: () => host.clock.wallMs(),
           random: () => host.random(),

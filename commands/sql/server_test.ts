@@ -78,13 +78,13 @@ function untilRows(
   return until(host, async () => String(await client.rows(query)) === text);
 }
 
-Deno.test("a query starts at its statement, picks up new schemas, pauses and is cleaned up", () =>
+Deno.test("with latest, a query starts at its statement, picks up new schemas, pauses and is cleaned up", () =>
   withScene([], async ({ broker, directory, serve }) => {
     const registry = await serve("--service-id", "registry");
     const foreign = ["--schema-registry", registry.url];
     const client = await serve(...foreign);
     await client.run(
-      `${FARES} INSERT INTO fares VALUES ('a', 100); ${ZONES} INSERT INTO fares VALUES ('a', 1);`,
+      `${FARES} INSERT INTO fares VALUES ('a', 100); SET 'auto.offset.reset'='latest'; ${ZONES} INSERT INTO fares VALUES ('a', 1);`,
     );
     const pull = "SELECT total FROM zones WHERE zone = 'a';";
     await untilRows(client, pull, "1");

@@ -13,7 +13,7 @@ import {
 } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
-import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
 import type { Address } from "../../core/platform/host/host.ts";
 import { oneLine } from "../../core/platform/monitor/server_log.ts";
@@ -42,16 +42,13 @@ const OF_SHORT_COMMANDS = [
 /** An instance is ready before it reads a record, so a bad record fails it only afterwards. */
 const STABLE_MS = 60_000;
 
-/** File names that many projects have. */
-const COMMON_NAMES = ["app", "index", "main"];
-
 export default command({
   details: `
-    FILE is a TypeScript or JavaScript module whose default export is a topology. It may export
-    \`config\` with settings, which -b and --override take precedence over; \`application.id\`
-    defaults to the file name. It may export \`hooks\` (onBadRecord, onError) to handle bad records
-    and failures. All instances of an application share the work. SIGTERM and Ctrl-C commit and
-    stop.`,
+    FILE is a TypeScript or JavaScript module whose default export is a topology. It exports
+    \`config\` with settings, which -b and --override take precedence over; \`application.id\` is
+    required. It may export \`hooks\` (onBadRecord, onError) to handle bad records and failures.
+    An application with a store processes each record exactly once. All instances of an application
+    share the work. SIGTERM and Ctrl-C commit and stop.`,
   args: [{ name: "FILE", doc: "The application" }],
   flags: {
     instances: {
@@ -77,12 +74,13 @@ export default command({
   },
   permissions: {
     needs:
-      "Read Group, Read Topic, Write Topic @out, Create Topic @g-*, Read Topic @g-*, Write Topic @g-*",
-    note: "purging its repartition topics also needs Delete on them",
+      "Read Group, Read Topic, Write Topic @out, Create Topic @g-*, Read Topic @g-*, Write Topic @g-*, Write TransactionalId @g-*",
+    note:
+      "the transactional ids only with exactly_once_v2; purging its repartition topics also needs Delete on them",
   },
   examples: [
     "kq streams run words.ts",
-    "kq streams run words.ts --instances 2 --override processing.guarantee=exactly_once_v2",
+    "kq streams run words.ts --instances 2 --override num.standby.replicas=1",
   ],
   finishesItself: true,
   isServer: true,
@@ -99,15 +97,6 @@ export default command({
     // The connection's settings have been checked already.
     const own = new Map([...Object.entries(program.config), ...overrides]);
     for (const line of unknownStreamsSettings(own)) hooks.onWarning?.(line);
-    if (
-      !own.has("application.id") &&
-      COMMON_NAMES.includes(config.get("application.id")!)
-    ) {
-      hooks.onWarning?.(
-        "application.id is the file's name, so another project with that file name would share its offsets and state; " +
-          'to set it: export const config = { "application.id": "…" }',
-      );
-    }
     speedUpCrc32c(processorCrc32c());
     const streams = createStreams(
       { ...context.host, databases: nodeDatabases() },
@@ -193,13 +182,18 @@ async function configOf(
   for (const key of OF_SHORT_COMMANDS) connection.delete(key);
   const isNamed = flags["bootstrap-server"] !== undefined ||
     flags.profile !== undefined || flags["command-config"] !== undefined;
-  const name = fileNameOf(file).replace(/\.\w+$/, "");
   const own = Object.entries(program.config);
-  return new Map([
-    ["application.id", name],
+  const config = new Map([
     ...isNamed ? [...own, ...connection] : [...connection, ...own],
     ...overrides,
   ]);
+  if (config.has("application.id")) return config;
+  // Projects with the same id share their offsets and state, so the file's name will not do.
+  const name = fileNameOf(file).replace(/\.\w+$/, "");
+  throw new UsageError(
+    `${file} has no application.id: add export const config = { "application.id": "NAME" }, with a name that no other project has; ` +
+      `to continue an application that kq 1 ran without an id, pass --override application.id=${name}`,
+  );
 }
 
 /** Each instance is a separate process, and is restarted if it dies. */

@@ -44,8 +44,16 @@ Deno.test("an application is run, measured, inspected and reset", async () => {
   Deno.writeTextFileSync(
     `${folder}/words.ts`,
     `export { default } from ${JSON.stringify(EXAMPLE)};
-    export const config = { "state.dir": import.meta.dirname, "processing.guarante": "x" };
+    export const config = { "application.id": "words", "state.dir": import.meta.dirname, "processing.guarante": "x" };
     export const hooks = { onBadRecord: () => "skip" };`,
+  );
+  Deno.writeTextFileSync(
+    `${folder}/app.ts`,
+    `export { default } from ${JSON.stringify(EXAMPLE)};`,
+  );
+  match(
+    await ask(`run ${folder}/app.ts`, 2),
+    /app.ts has no application.id: .*--override application.id=app /,
   );
   const port = freePorts();
   const words = start("run", `${folder}/words.ts`, "--metrics", `${port}`);

@@ -8,6 +8,8 @@ import { ManagedProcess } from "./process.ts";
 export class SqlProcess {
   readonly #address = `127.0.0.1:${freePorts()}`;
   readonly client = new SqlClient(`http://${this.#address}`);
+  /** The command that starts kq; it may change while the server is stopped. */
+  kq: readonly string[] = kqCommand();
   #process: ManagedProcess | null = null;
 
   /** @param directory Its state directory; its output goes to a file beside it. */
@@ -24,14 +26,14 @@ export class SqlProcess {
   async start(): Promise<void> {
     const log = `${this.directory}.log`;
     const started = this.#process = new ManagedProcess([
-      ...kqCommand(),
+      ...this.kq,
       ...["sql", "server", "-b", this.broker, "--listen", this.#address],
       ...["--state-dir", this.directory, ...this.flags],
     ], { out: log, err: log });
     await started.waitUntilReady("the SQL server", () => this.client.isUp());
   }
 
-  async kill(): Promise<void> {
-    await this.#process?.end("SIGKILL");
+  async kill(signal: Deno.Signal = "SIGKILL"): Promise<void> {
+    await this.#process?.end(signal);
   }
 }

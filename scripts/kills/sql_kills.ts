@@ -1,6 +1,6 @@
 // SQL servers are killed with kill -9 at seeded moments while records flow through a
 // filter, sums, windows and a join. Every query must continue: nothing is missing, and
-// with exactly_once_v2 nothing is duplicated.
+// with the default settings nothing is duplicated.
 //
 //   deno run -A scripts/kills/sql_kills.ts --seed 7 --rounds 20 --servers 2
 //
@@ -36,8 +36,10 @@ const STATEMENTS = `
     )
 }
   SET 'commit.interval.ms'='300';
+  SET 'processing.guarantee'='at_least_once';
   CREATE STREAM loose AS SELECT n FROM sales;
-  SET 'processing.guarantee'='exactly_once_v2';
+  UNSET 'processing.guarantee';
+  UNSET 'commit.interval.ms';
   CREATE STREAM even AS SELECT n FROM sales WHERE n % 2 = 0;
   CREATE STREAM towns AS SELECT shop, n, town FROM sales JOIN shops ON shop = id;
   CREATE TABLE sums WITH (value_format='AVRO') AS SELECT shop, SUM(n) AS total FROM sales GROUP BY shop;

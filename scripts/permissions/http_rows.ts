@@ -15,7 +15,7 @@ const TYPES = "Write Topic _confluent-ksql-s_command_topic";
 const COMMAND_TOPIC =
   "on the server's command topic; `s` stands for its service id";
 const QUERY =
-  "CREATE STREAM o WITH (kafka_topic='a-t') AS SELECT * FROM other;";
+  "SET 'auto.offset.reset'='latest'; CREATE STREAM o WITH (kafka_topic='a-t') AS SELECT * FROM other;";
 
 /** A new kind of statement does not compile without a row. `null` is for the shell or for test files only. */
 export const STATEMENT_ROWS: Readonly<

@@ -30,6 +30,8 @@ const RESOURCES: Readonly<Record<string, string>> = {
   "Topic @copy": "the target",
   "Topic @out": "the output topics",
   "Topic @g-*": "the application's internal topics",
+  "TransactionalId @g-*":
+    "the transactional ids that start with the application's id",
   "Topic target:@t": "the mirror topics",
   "Group target:@g": "the target's groups",
   "Group @p": "the progress group",
@@ -38,7 +40,8 @@ const RESOURCES: Readonly<Record<string, string>> = {
 function nameOf(resource: string): string {
   const [type, name] = resource.split(" ");
   const owner = name.startsWith("target:") ? "the target's" : "the";
-  return `${owner} ${type.toLowerCase()} \`${name.replace("target:", "")}\``;
+  const kind = type.replace("Id", " id").toLowerCase();
+  return `${owner} ${kind} \`${name.replace("target:", "")}\``;
 }
 
 /** The permissions in words, for the help and the manual. */

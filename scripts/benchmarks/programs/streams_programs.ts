@@ -11,6 +11,8 @@ import { signalUnlessExited } from "../../harness/process.ts";
 const PORT = Number(Deno.env.get("KQ_PORTS")?.split("-")[0] ?? 29496);
 const LOOK_MS = 200;
 export const CONFIG = { "bootstrap.servers": `127.0.0.1:${PORT}` };
+/** A free address for the metrics of an application. */
+export const METRICS = `127.0.0.1:${PORT + 1}`;
 export const SIDES = ["kq", "java"] as const;
 
 export type Side = typeof SIDES[number];
@@ -19,13 +21,11 @@ export type Start = (
   side: Side,
   program: string,
   config: Record<string, string>,
+  kqFlags?: readonly string[],
 ) => Deno.ChildProcess;
 
-/** Runs a job with a broker, and stops everything that it has started. */
-export async function withPrograms(
-  kq: string,
-  job: (start: Start) => Promise<void>,
-): Promise<void> {
+/** Compiles the Java application, and returns its class path. */
+async function javaProgram(): Promise<string> {
   const classPath = await kafkaClassPath();
   if (classPath === null) {
     console.error(
@@ -33,10 +33,19 @@ export async function withPrograms(
     );
     Deno.exit(1);
   }
-  const javaPath = await compileProgram(
+  return await compileProgram(
     classPath,
     new URL("./StreamsLoad.java", import.meta.url),
   );
+}
+
+/** Runs a job with a broker, and stops everything that it has started. */
+export async function withPrograms(
+  kq: string,
+  job: (start: Start) => Promise<void>,
+  { hasJava = true } = {},
+): Promise<void> {
+  const javaPath = hasJava ? await javaProgram() : "";
   const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
   const broker = await startKq({
     command: kq,
@@ -48,7 +57,7 @@ export async function withPrograms(
   });
   const started: Deno.ChildProcess[] = [];
   try {
-    await job((side, program, config) => {
+    await job((side, program, config, flags = []) => {
       const pairs = Object.entries({
         ...CONFIG,
         "state.dir": `${work}/state`,
@@ -60,6 +69,7 @@ export async function withPrograms(
           "streams",
           "run",
           file,
+          ...flags,
           ...pairs.map((pair) => `--override=${pair}`),
         ]]
         : ["java", toolArgs(javaPath, "StreamsLoad", [program, ...pairs])];

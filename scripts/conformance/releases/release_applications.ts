@@ -5,6 +5,9 @@ import { freePorts } from "../../../core/testing/free_ports.ts";
 import type { CommandScene } from "./release_commands.ts";
 import type { ReleaseRow } from "./release_rows.ts";
 
+/** The default needs Kafka 2.5. */
+const AT_LEAST_ONCE = "processing.guarantee=at_least_once";
+
 /** Counts the words of `lines`, until its store shows them. */
 function counting(scene: CommandScene, id: string, ...settings: string[]) {
   const overrides = [
@@ -29,7 +32,7 @@ function querying(scene: CommandScene): Promise<void> {
   return scene.serving([
     ...["sql", "server", "--listen", address],
     ...["--state-dir", `${scene.work}/sql`],
-    ...["--set", "auto.offset.reset=earliest"],
+    ...["--set", AT_LEAST_ONCE],
   ], async () => {
     const response = await fetch(`http://${address}/ksql`, {
       method: "POST",
@@ -48,7 +51,7 @@ export const applicationRows: readonly ReleaseRow[] = [
     since: "0.11",
     run: async (scene) => {
       await scene.kq(["produce", "lines"], "a b\nb\n");
-      await counting(scene, "words");
+      await counting(scene, "words", AT_LEAST_ONCE);
       await scene.kq(["streams", "reset", "words", "--execute", "--live"]);
       await scene.kq(["wait", "topic", "words-counts-changelog", "--deleted"]);
     },
@@ -56,8 +59,7 @@ export const applicationRows: readonly ReleaseRow[] = [
   {
     feature: "streams run, exactly_once_v2",
     since: "2.5",
-    run: (scene) =>
-      counting(scene, "once", "processing.guarantee=exactly_once_v2"),
+    run: (scene) => counting(scene, "once"),
   },
   {
     feature: "sql",

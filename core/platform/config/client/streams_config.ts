@@ -55,7 +55,8 @@ export const streamsConfig = configTable({
     default: 30_000,
     min: 0,
     importance: "low",
-    doc: "How often work is committed; 100 by default with exactly_once_v2.",
+    doc: "How often work is committed. With exactly_once_v2, the default is " +
+      "100, or 50 with a repartition topic, and 1000 during a backlog.",
   },
   "max.task.idle.ms": {
     type: "long",
@@ -98,10 +99,12 @@ export const streamsConfig = configTable({
   },
   "processing.guarantee": {
     type: "string",
-    default: "at_least_once",
+    default: null,
     oneOf: ["at_least_once", "exactly_once_v2"],
     importance: "medium",
-    doc: "Processing guarantee: at least once, or exactly once.",
+    doc:
+      "Whether a crash may repeat results. Default: exactly_once_v2 for an " +
+      "application with a store, at_least_once for others.",
   },
   "repartition.purge.interval.ms": {
     type: "long",

@@ -22,12 +22,14 @@ export interface Settings {
 const SWITCH = /^(true|false)$/i;
 const WHOLE = /^-?\d{1,15}$/;
 const ANY = /^/;
+/** Without transactions, results need no commit to be read, unless a cache holds them. */
+const AT_LEAST_ONCE_COMMIT_MS = "2000";
 
 /** The allowed values and the default of each setting. */
 const SETTINGS: Readonly<Record<string, readonly [RegExp, string | null]>> = {
   "auto.offset.reset": [/^(earliest|latest)$/i, null],
   "cache.max.bytes.buffering": [WHOLE, "10000000"],
-  "commit.interval.ms": [WHOLE, "2000"],
+  "commit.interval.ms": [WHOLE, "100"],
   "kq.sql.extensions": [SWITCH, "false"],
   "kq.sql.repartition.each.join": [SWITCH, "false"],
   "ksql.create.or.replace.enabled": [SWITCH, "true"],
@@ -50,7 +52,7 @@ const SETTINGS: Readonly<Record<string, readonly [RegExp, string | null]>> = {
   "num.stream.threads": [WHOLE, "1"],
   "processing.guarantee": [
     /^(at_least_once|exactly_once|exactly_once_v2)$/i,
-    "at_least_once",
+    "exactly_once_v2",
   ],
   "producer.transaction.timeout.ms": [WHOLE, "10000"],
   "replication.factor": [WHOLE, "-1"],
@@ -99,7 +101,15 @@ export function changeSetting(
 }
 
 export function settingText(texts: SettingTexts, name: string): string | null {
+  if (name === "commit.interval.ms" && !isExactlyOnce(texts)) {
+    return texts.get(name) ?? AT_LEAST_ONCE_COMMIT_MS;
+  }
   return texts.get(name) ?? SETTINGS[name]?.[1] ?? null;
+}
+
+/** Also for a query without state, because a table may count its output. */
+function isExactlyOnce(texts: SettingTexts): boolean {
+  return texts.get("processing.guarantee") !== "at_least_once";
 }
 
 export function isOn(texts: SettingTexts, name: string): boolean {
@@ -124,9 +134,10 @@ export function readSettings(texts: SettingTexts): Settings {
 /** The configuration of the stream application that runs a query. */
 export function applicationConfig(texts: SettingTexts): Map<string, string> {
   const text = (name: string) => settingText(texts, name)!;
-  const isOnce = text("processing.guarantee") !== "at_least_once";
+  const isOnce = isExactlyOnce(texts);
   const same = [
-    "commit.interval.ms",
+    // Otherwise the application adapts the interval to its load.
+    ...!isOnce || texts.has("commit.interval.ms") ? ["commit.interval.ms"] : [],
     "max.task.idle.ms",
     "num.standby.replicas",
     "replication.factor",

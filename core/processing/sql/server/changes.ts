@@ -10,6 +10,7 @@ import { sourcesOf } from "../plan/query_plan.ts";
 import type { SettingTexts } from "../plan/settings.ts";
 import type { Source } from "../plan/source.ts";
 import type { Schemas } from "../registry/schemas.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Statement } from "../text/syntax.ts";
 import type { Job } from "./world.ts";
 
@@ -97,14 +98,28 @@ export async function prepareChange(
   await provideTopic(user, sink, plan, server);
   await user.require("WRITE", sink.topic);
   await schemas.forWriting(sink);
+  const reset = after.settingTexts.get("auto.offset.reset");
+  const isNewStream = statement.kind === "createAs" && sink.what === "STREAM" &&
+    !before.sources.has(sink.name);
+  if (reset === undefined && isNewStream) await checkEmpty(sink, user);
+  if (reset !== "latest") return {};
   // Fixed now, so that nothing is missed while the query starts, or its server is down.
   const starts: [string, number[]][] = [];
-  for (const source of sourcesOf(plan)) {
-    if (startOf(source, after.settingTexts) === "latest") {
-      starts.push([source.topic, await user.offsets(source.topic, "latest")]);
-    }
+  for (const { topic } of sourcesOf(plan)) {
+    starts.push([topic, await user.offsets(topic, "latest")]);
   }
   return Object.fromEntries(starts);
+}
+
+/** A stream that is dropped and created again would get its rows a second time. */
+async function checkEmpty({ topic }: Source, user: SqlCluster): Promise<void> {
+  const firsts = await user.offsets(topic, "earliest");
+  const ends = await user.offsets(topic, "latest");
+  if (ends.every((end, partition) => end === firsts[partition])) return;
+  throw new SqlError(
+    `topic ${topic} already has records, which the query may write again: ` +
+      "SET 'auto.offset.reset'='latest' reads only new input, and 'earliest' reads all of it",
+  );
 }
 
 async function prepareSource(
@@ -123,7 +138,7 @@ async function prepareSource(
   if (await may(user, "WRITE", source.topic)) await schemas.forWriting(source);
 }
 
-/** Without the setting, a stream is read from its end, and a table from its start. */
+/** Without the setting, a push query reads a stream from its end, and a table from its start. */
 export function startOf(
   { what }: Source,
   settings: SettingTexts,

@@ -233,7 +233,11 @@ export class Engine {
       const { starts } = original;
       const hasRowsTopic = original.hasRowsTopic &&
         (replaced === undefined || needsRowsTopic(replaced.plan));
-      this.#queries.set(id, { ...command, starts, hasRowsTopic });
+      const settings = new Map(command.settings), { guarantee } = this.world;
+      if (guarantee !== undefined && !settings.has("processing.guarantee")) {
+        settings.set("processing.guarantee", guarantee);
+      }
+      this.#queries.set(id, { ...command, settings, starts, hasRowsTopic });
     }
     catalog.settingTexts.clear();
     this.#catalog = catalog;

@@ -261,9 +261,9 @@ Deno.test("windows expire by event time, from pull queries and from their topics
       server.topics.offsets(`_confluent-ksql-s_query_CTAS_${name}`, "earliest");
     deepEqual(
       await startOf("HOURLY_1-Aggregate-Aggregate-Materialize-changelog"),
-      [2],
+      [4], // A transaction marker follows each record.
     );
-    deepEqual(await startOf("CLOSED_2-Rows"), [1]);
+    deepEqual(await startOf("CLOSED_2-Rows"), [2]);
     await server.close();
   }));
 
@@ -294,11 +294,17 @@ Deno.test("responses name an upstream query that is paused, a terminated query, 
       match(found.warning, warning);
     }
     const sql = "SELECT page FROM views EMIT CHANGES LIMIT 1;";
+    const properties = { "auto.offset.reset": "earliest" };
     const push = async (path: string, headers = {}) =>
       (await request(
         server.routes,
         path,
-        JSON.stringify({ sql, ksql: sql }),
+        JSON.stringify({
+          sql,
+          ksql: sql,
+          properties,
+          streamsProperties: properties,
+        }),
         headers,
       )).text;
     const skipped = /"warning":"1 record did not fit.*views:0 offset 0/;

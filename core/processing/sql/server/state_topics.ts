@@ -5,9 +5,11 @@
 
 import { type Admin, ConfigResourceType } from "../../../client/admin.ts";
 import { deleteRecords } from "../../../client/admin/partitions.ts";
+import type { OffsetQuery } from "../../../client/list_offsets.ts";
 import { valuesOf } from "../../../client/results.ts";
-import type { SqlCluster } from "../cluster/cluster.ts";
+import { listsOf, type SqlCluster } from "../cluster/cluster.ts";
 import { lastRecords } from "../cluster/stored_keys.ts";
+import type { TopicRecord } from "../engine/record_reader.ts";
 import type { QueryState } from "./query_state.ts";
 
 /** The margin that Kafka Streams adds to the retention of a changelog. */
@@ -55,15 +57,12 @@ export async function outputRetentionMs(
   }
   if (error.errorName !== "TOPIC_AUTHORIZATION_FAILED") throw error;
   // A server needs no DescribeConfigs permission: the topic's first records show what it keeps.
-  const firsts = valuesOf(
-    await admin.listOffsets(
-      (await cluster.offsets(topic, "earliest")).map((_, partition) => ({
-        topic,
-        partition,
-        timestampMs: 0,
-      })),
-    ),
-  ).filter(({ offset }) => offset >= 0).map(({ timestampMs }) => timestampMs);
+  const starts = await cluster.offsets(topic, "earliest");
+  const firsts = (await firstRecordsAt(
+    admin,
+    cluster,
+    starts.map((_, partition) => ({ topic, partition, timestampMs: 0 })),
+  )).map(({ timestampMs }) => timestampMs);
   return admin.cluster.host.clock.wallMs() - Math.min(...firsts) +
     (window!.sizeMs ?? 0);
 }
@@ -90,15 +89,36 @@ export async function expireWindows(
     partition,
     timestampMs: Math.max(Math.min(lastMs, nowMs) - keptMs, 0),
   }));
-  const expired = valuesOf(await admin.listOffsets(limits)).flatMap((
-    { offset },
-    index,
-  ) =>
-    offset > 0
-      ? [{ topic, partition: limits[index].partition, beforeOffset: offset }]
-      : []
-  );
+  const expired = (await firstRecordsAt(admin, cluster, limits)).flatMap((
+    { partition, offset },
+  ) => offset > 0 ? [{ topic, partition, beforeOffset: offset }] : []);
   if (expired.length === 0) return;
   const options = { deadlineMs: admin.cluster.deadline(), isRoutine: true };
   valuesOf(await deleteRecords(admin.cluster, expired, options));
+}
+
+/**
+ * The first record at or after a time, in each partition that has one. A broker's search stops
+ * earlier, at a transaction marker, because that has the time of its commit.
+ */
+async function firstRecordsAt(
+  admin: Admin,
+  cluster: SqlCluster,
+  queries: readonly OffsetQuery[],
+): Promise<TopicRecord[]> {
+  const firsts: TopicRecord[] = [];
+  const found = valuesOf(await admin.listOffsets(queries));
+  for (const [index, { topic, partition, timestampMs }] of queries.entries()) {
+    if (found[index].offset < 0) continue;
+    const from = (await cluster.offsets(topic, "latest")).fill(Infinity);
+    from[partition] = found[index].offset;
+    const input = await cluster.read(topic, { from, hasEnd: true });
+    for await (const records of listsOf(input)) {
+      const first = records.find((each) => each.timestampMs >= timestampMs);
+      if (first === undefined) continue;
+      firsts.push(first);
+      break;
+    }
+  }
+  return firsts;
 }

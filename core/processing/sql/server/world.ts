@@ -57,6 +57,8 @@ export interface Runner {
 }
 
 export interface ServerWorld {
+  /** The server's `processing.guarantee`, if it is set. It also applies to stored queries that have none. */
+  readonly guarantee?: string;
   /** The prefix of group and topic names. */
   readonly serviceId: string;
   /** With the server's own permissions. */

@@ -150,6 +150,19 @@ export class LocalTasks {
       ?.engine.add(topic, records);
   }
 
+  /** The number of input records that the running tasks could process now. */
+  backlog(): number {
+    const { consumer } = this.#parts;
+    let count = 0;
+    for (const { engine, inputs, isAhead } of this.#running) {
+      if (isAhead) continue;
+      for (const place of inputs!) {
+        count += engine.buffered(place.topic) + (consumer.lag(place) ?? 0);
+      }
+    }
+    return count;
+  }
+
   /** Pauses a partition that has more than `most` buffered records. */
   balanceBuffers(most: number): void {
     const { consumer } = this.#parts;

@@ -16,23 +16,27 @@ import {
   type StreamsConfig,
   streamsConfig,
 } from "../../../platform/config/client/streams_config.ts";
+import { INT_MAX } from "../../../platform/config/row.ts";
 import { readConfig } from "../../../platform/config/table.ts";
+import type { TopologyPlan } from "../topology/plan.ts";
+import { type CommitIntervals, commitIntervals } from "./commit_times.ts";
+import { checkExactlyOnceSettings } from "./exactly_once.ts";
 
-/** The default of `commit.interval.ms` with exactly_once_v2. */
-const EXACTLY_ONCE_COMMIT_MS = 100;
-/** See commit_times.ts. */
-const FIRST_COMMIT_MS = 5;
-/** Java fetches up to 50 MiB from each broker. */
-const FETCHES = { "max.poll.records": "1000", "fetch.max.bytes": "8388608" };
+/** What a transaction may take beyond the commit interval. */
+const TRANSACTION_SLACK_MS = 10_000;
+/** Java fetches up to 50 MiB from each broker, and reads aborted records with at_least_once. */
+const FETCHES = {
+  "max.poll.records": "1000",
+  "fetch.max.bytes": "8388608",
+  "isolation.level": "read_committed",
+};
 /** Group and topic names allow no other characters. */
 const APPLICATION_ID = /^[\w.-]{1,150}$/;
 
-export interface StreamsSettings {
+export interface StreamsSettings extends CommitIntervals {
   readonly applicationId: string;
   readonly clientId: string;
   readonly isExactlyOnce: boolean;
-  readonly commitIntervalMs: number;
-  readonly firstCommitMs: number;
   readonly config: StreamsConfig;
   /** The settings of internal topics, in addition to those that their kind requires. */
   readonly topicConfig: Readonly<Record<string, string>>;
@@ -44,7 +48,10 @@ export interface StreamsSettings {
 }
 
 /** @throws {ConfigError} */
-export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
+export function readStreamsSettings(
+  texts: ConfigTexts,
+  plan: TopologyPlan,
+): StreamsSettings {
   const given = configMap(texts);
   const config = readConfig(streamsConfig, given);
   const applicationId = config["application.id"];
@@ -55,7 +62,13 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
       { key: "application.id" },
     );
   }
-  const isExactlyOnce = config["processing.guarantee"] === "exactly_once_v2";
+  const guarantee = config["processing.guarantee"];
+  const isExactlyOnce = guarantee === null
+    ? plan.subtopologies.some(({ stores }) => stores.length > 0)
+    : guarantee === "exactly_once_v2";
+  const givenCommitMs = given.has("commit.interval.ms")
+    ? config["commit.interval.ms"]
+    : null;
   const clientId = config["client.id"] || applicationId;
   const shared = [...given].filter(([key]) =>
     !OWN_KEYS.has(key) && !PREFIX.test(key)
@@ -77,23 +90,21 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
   const reading = {
     "enable.auto.commit": "false",
     "allow.auto.create.topics": "false",
-    ...isExactlyOnce ? { "isolation.level": "read_committed" } : {},
   };
   const ofState = (role: "restore" | "global") =>
     forClient(`${role}-consumer`, FETCHES, ["consumer.", `${role}.consumer.`], {
       ...reading,
       "auto.offset.reset": "earliest",
     });
-  return {
+  const settings: StreamsSettings = {
     applicationId,
     clientId,
     isExactlyOnce,
-    commitIntervalMs: given.has("commit.interval.ms") || !isExactlyOnce
-      ? config["commit.interval.ms"]
-      : EXACTLY_ONCE_COMMIT_MS,
-    firstCommitMs: given.has("commit.interval.ms")
-      ? config["commit.interval.ms"]
-      : FIRST_COMMIT_MS,
+    ...commitIntervals({
+      givenMs: givenCommitMs,
+      isExactlyOnce,
+      hasRepartition: plan.repartitions.size > 0,
+    }),
     config,
     topicConfig: Object.fromEntries(withPrefix(given, "topic.")),
     consumer: forClient(
@@ -119,12 +130,24 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
         "linger.ms": "100",
         // Four times Java's: a tenth less CPU time at high throughput.
         "batch.size": "65536",
-        ...(isExactlyOnce ? { "transaction.timeout.ms": "10000" } : {}),
+        ...isExactlyOnce && {
+          "transaction.timeout.ms": String(
+            Math.min(TRANSACTION_SLACK_MS + (givenCommitMs ?? 0), INT_MAX),
+          ),
+        },
       },
       ["producer."],
       { "partitioner": "murmur2_random", "partitioner.ignore.keys": "false" },
     ),
   };
+  if (isExactlyOnce) {
+    const { consumer, restoreConsumer, globalConsumer, producer } = settings;
+    checkExactlyOnceSettings(
+      [consumer, restoreConsumer, globalConsumer],
+      producer,
+    );
+  }
+  return settings;
 }
 
 const PREFIX =

@@ -61,7 +61,8 @@ export function createStreams(
   config: ConfigTexts,
   hooks: Hooks = {},
 ): Streams {
-  return new Streams(host, topology.plan, readStreamsSettings(config), hooks);
+  const { plan } = topology;
+  return new Streams(host, plan, readStreamsSettings(config, plan), hooks);
 }
 
 export class Streams {

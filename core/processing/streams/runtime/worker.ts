@@ -21,9 +21,10 @@ import {
   prepareSerdes,
 } from "../topology/prepare_serdes.ts";
 import { Clients, type ClientsParts } from "./clients.ts";
-import { CommitTimes } from "./commit_times.ts";
+import { BACKLOG_RECORDS, CommitTimes } from "./commit_times.ts";
 import { Committer } from "./committer.ts";
 import { DropWarnings } from "./drop_warnings.ts";
+import { initTransactions } from "./exactly_once.ts";
 import { LostPlace } from "./failures.ts";
 import { GlobalTables } from "./global_tables.ts";
 import type { HostPartitions } from "./assignment/group_messages.ts";
@@ -202,8 +203,13 @@ export class Worker {
       this.#preparedSerdes = await prepareSerdes(plan, settings.applicationId);
       await Promise.all([
         this.#globals?.load(),
-        // Ends the transaction that this instance left open when it died.
-        isExactlyOnce ? this.#clients.producer.initTransactions() : null,
+        isExactlyOnce
+          ? initTransactions(
+            this.#clients.producer,
+            settings.applicationId,
+            settings.producer,
+          )
+          : null,
       ]);
       this.#consumer.subscribe(topicsToRead(plan, settings.applicationId), {
         onAssigned: async () => {
@@ -274,6 +280,7 @@ export class Worker {
     if (isBusy) await giveWay(clock);
     const nowMs = clock.monotonicMs();
     const requests = this.#commitRequests.splice(0);
+    this.#commitTimes.hasBacklog = this.#tasks.backlog() > BACKLOG_RECORDS;
     if (this.#commitTimes.leftMs(nowMs) === 0) {
       await inPassing(this.#commit());
     } else if (nowMs >= this.#upstreamDueMs || requests.length > 0) {

@@ -3,6 +3,7 @@
 import { serdes, streamsBuilder } from "kq";
 
 export const config = {
+  "application.id": "words",
   "state.dir": "state",
   "commit.interval.ms": 100,
   "max.task.idle.ms": 600_000,

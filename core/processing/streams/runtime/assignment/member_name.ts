@@ -6,12 +6,13 @@
 import { decodeBase64Url, encodeHex } from "../../../../platform/base/bytes.ts";
 import type { Admin } from "../../../../client/admin.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
-import { checkVersion } from "../../../../client/transactions/transaction_versions.ts";
+import { tooOld } from "../../../../platform/rpc/too_old.ts";
 import { leaveGroupRequest } from "../../../../platform/wire/kafka/messages/leave_group.ts";
 import { produceRequest } from "../../../../platform/wire/kafka/messages/produce.ts";
 import { txnOffsetCommitRequest } from "../../../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import type { InstanceState } from "../../state/instance_state.ts";
 import type { TopologyPlan } from "../../topology/plan.ts";
+import { OR_AT_LEAST_ONCE } from "../exactly_once.ts";
 import type { StreamsSettings } from "../settings.ts";
 import { topicsToRead } from "./subscription.ts";
 
@@ -72,7 +73,13 @@ async function checkBrokers(
     ? [txnOffsetCommitRequest, VERSIONS_MIN.offsets, "serve exactly_once_v2"]
     : [produceRequest, VERSIONS_MIN.produce, "serve stream applications"];
   const version = broker.versionOf(request);
-  checkVersion(broker, request, { version, versionMin, purpose });
+  if (version < versionMin) {
+    const error = tooOld(broker, request, { versionMin, purpose });
+    if (isExactlyOnce) {
+      error.message += `; upgrade the brokers, ${OR_AT_LEAST_ONCE}`;
+    }
+    throw error;
+  }
   return broker.versionOf(leaveGroupRequest) >= VERSIONS_MIN.leave;
 }
 
