@@ -35,7 +35,7 @@ function startWorker(index: number): ManagedProcess {
   return index === 0
     ? new KqProcess([
       ...["queue", "work", TOPIC, "-g", GROUP, "-b", cluster.addresses],
-      ...["--", "sh", "-c", SHELL_JOB, target, outage],
+      ...["--discard", "--", "sh", "-c", SHELL_JOB, target, outage],
     ], files)
     : new ManagedProcess([
       ...denoCommand("scripts/kills/workers/queue_loop.ts"),

@@ -101,7 +101,9 @@ function nodes(site: Site): RunningProcess {
     },
     async cleanUp(name) {
       await site.kq(`group delete ${name}-share --yes`);
-      await site.kq(`config unset group ${name}-share share.auto.offset.reset`);
+      await site.kq(
+        `config unset group ${name}-share share.auto.offset.reset share.isolation.level`,
+      );
       await site.kq(
         `acl remove ${name} read --topic ${name} --host ${hostOf(name)} --yes`,
       );
