@@ -620,7 +620,10 @@ scene("no quorum", {
 });
 
 scene("disks", {
-  "disk-slow": /^.*broker 2: writes to "\/data\/.*" took about \d+ ms.*$/,
+  "disk-slow": [
+    /broker 2: writes to "\/data\/.*" took about \d+ ms/,
+    /broker 2: fsyncs took about \d+ ms/,
+  ],
   "disk-stalled": /broker 2: /,
   "disk-full": /broker 3: .*nearly full/,
   "disk-recovered": [

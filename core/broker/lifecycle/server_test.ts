@@ -293,7 +293,7 @@ Deno.test("A frame of many megabytes is accepted, and its memory is released", a
 });
 
 for (
-  const [file, sizeBytes] of [[".kq-journal-0", 1], ["0.log", 100_000]] as const
+  const [file, sizeBytes] of [[".kq-journal.a", 1], ["0.log", 100_000]] as const
 ) {
   Deno.test(`A failed fsync is never acknowledged, and ends a broker with one directory (${file})`, async () => {
     const sim = simHost(77);

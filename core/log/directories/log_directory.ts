@@ -1,7 +1,7 @@
 // One directory of `log.dirs`: its lock, its checkpoints, its partitions.
 //
 //   .lock  meta.properties  .kafka_cleanshutdown  .kq-boot  .kq-manifest
-//   .kq-journal-0  .kq-journal-1
+//   .kq-journal.a  .kq-journal.b
 //   recovery-point-offset-checkpoint   log-start-offset-checkpoint
 //   replication-offset-checkpoint      cleaner-offset-checkpoint
 //   <topic>-<partition>/ …

@@ -154,8 +154,8 @@ const FIELDS: Record<string, Edits> = {
     ...numbers("broker epoch", /\d+(?=})/),
   },
   ".kq-boot": ANY_BYTE,
-  ".kq-journal-0": ANY_BYTE,
-  ".kq-journal-1": ANY_BYTE,
+  ".kq-journal.a": ANY_BYTE,
+  ".kq-journal.b": ANY_BYTE,
   ".kq-manifest": ANY_BYTE,
   ".kq-metadata": ANY_BYTE,
   ".kq-registration": {
