@@ -14,7 +14,9 @@ Deno.test("an offline broker counts for placement, and gets its replicas when it
     await world.untilSettled();
     await kq("topic create new --partitions 6");
     await kq("topic create pair --partitions 6 --replication-factor 2");
-    await kq("topic create manual --replica-assignment 3:1");
+    await kq(
+      "topic create manual --replica-assignment 3:1 -c min.insync.replicas=2",
+    );
     await kq("topic alter grown single --partitions 3");
     await kq("produce new", { stdin: "a\n" });
     for (const { replicas, isr } of await settled("new")) {
@@ -71,9 +73,11 @@ Deno.test("kq produce names a replication factor that prevents auto-creation", (
 Deno.test("cordoned log directories get no new replicas", () =>
   withThreeNodes(async ({ world, kq, settled }) => {
     match(
-      (await kq("topic create all", { exitCode: 1 })).stderr,
+      (await kq("topic create all -r 3", { exitCode: 1 })).stderr,
       /broker 3 are in cordoned.log.dirs/,
     );
+    await kq("topic create automatic");
+    deepEqual((await settled("automatic"))[0].replicas.toSorted(), [1, 2]);
     await kq("topic create manual --replica-assignment 3", { exitCode: 1 });
     await kq("config set broker 3 cordoned.log.dirs=/elsewhere", {
       exitCode: 1,

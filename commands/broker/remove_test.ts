@@ -275,7 +275,7 @@ Deno.test("remove names a static voter, and a default replication factor that is
     const { stderr } = await kq("broker remove 3");
     match(stderr, /default.replication.factor is 3, so new topics will fail/);
     match(stderr, /node 3 is still a voter, because the quorum is static/);
-  }));
+  }, () => ({ "default.replication.factor": 3 })));
 
 Deno.test("drain starts the move of a partition only when it has a leader", () =>
   withFourNodes(async (nodes) => {

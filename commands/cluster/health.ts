@@ -17,6 +17,7 @@ import {
   type ClusterHealth,
   clusterHealth,
   toleranceLines,
+  unreplicatedWarnings,
 } from "../../core/tools/health/cluster_health.ts";
 import { furtherChecks } from "../../core/tools/health/health_checks.ts";
 import { maintenanceLine } from "../../core/tools/brokers/broker_marks.ts";
@@ -80,7 +81,9 @@ export default command({
       );
       return { ...health, dataProblems, tolerance };
     });
-    for (const line of health.caveats) context.note(`warning: ${line}`);
+    for (const line of [...health.caveats, ...unreplicatedWarnings(health)]) {
+      context.note(`warning: ${line}`);
+    }
     const problems = [...health.problems, ...health.dataProblems];
     const format = flags.json ? "json" : flags.output;
     if (format === "table" || format === "wide") {
@@ -144,6 +147,7 @@ function documentOf(
     problems,
     voters,
     tolerance,
+    unreplicatedTopics,
   }: ClusterHealth,
 ) {
   const { controllerId, liveBrokers } = facts;
@@ -168,6 +172,7 @@ function documentOf(
     unavailable: rows(troubled.unavailable),
     underMinIsr: rows(troubled.underMinIsr),
     underReplicated: rows(troubled.underReplicated),
+    unreplicatedTopics,
     voters: voters.map(({ id }) => id),
     offlineVoters: voters.filter(({ isOnline }) => !isOnline).map(({ id }) =>
       id

@@ -102,7 +102,7 @@ Deno.test("a restricted user gets true results, and the names of missing permiss
       /--nodes needs DescribeConfigs on the cluster/,
     );
 
-    match(await kq(0, "topic create x -p 6"), /\nx +6 +1\n/);
+    match(await kq(0, "topic create x -p 6"), /\nx +6 +3\n/);
     doesNotMatch(
       await kq(0, "topic create y -p 6 --dry-run", {
         process: new FakeProcess({ stdoutIsTerminal: true }),

@@ -76,7 +76,7 @@ export default command({
     "kq cluster start",
     "kq cluster start --console",
     "kq cluster start --brokers 3 --data /tmp/kafka --port 19092",
-    "kq cluster start --override default.replication.factor=3 --override min.insync.replicas=2",
+    "kq cluster start --override num.partitions=6",
   ],
   finishesItself: true,
   isServer: true,

@@ -136,7 +136,10 @@ Deno.test("doctor does not predict a failure that the cluster survives", () =>
     await world.untilSettled();
     const kq = (line: string) =>
       runCommand(`${line} -b n2:9092`.split(" "), { host: world.host });
-    equal((await kq("topic create t --replication-factor 3")).exitCode, 0);
+    equal(
+      (await kq("topic create t -r 3 -c min.insync.replicas=1")).exitCode,
+      0,
+    );
     await world.stop(4);
     await sleep(world.host.clock, 1000);
     const { stdout } = await kq("doctor --only health --only failure-domains");

@@ -377,6 +377,20 @@ Deno.test("check fails while the source hides the groups that the flow copies", 
     await world.mirror("promote --yes");
   }));
 
+Deno.test("a mirror topic with three replicas keeps its own default minimum ISR", () =>
+  withSites({ brokerCount: 3 }, async (world) => {
+    await world.a.kq("topic create single -r 1");
+    world.start("--set replication.factor=3");
+    await world.caughtUp();
+    await world.mirror("promote --yes");
+    const { image } = world.b.brokers[0].broker.cluster;
+    const { partitions, config } = image.topics.get("single")!;
+    deepEqual(
+      [partitions[0].replicas.length, config.get("min.insync.replicas")],
+      [3, undefined],
+    );
+  }));
+
 Deno.test("only an empty topic takes over an inherited cleanup policy and minimum ISR", () =>
   withSites({
     b: { "log.cleanup.policy": "compact", "min.insync.replicas": 2 },

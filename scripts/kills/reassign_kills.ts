@@ -89,8 +89,6 @@ const cluster = await BrokerCluster.start({
   brokerCount: BROKERS,
   isSecure: flags.secure === 1,
   overrides: [
-    "default.replication.factor=3",
-    "min.insync.replicas=2",
     "zookeeper.session.timeout.ms=6000",
     "replica.lag.time.max.ms=10000",
     "offsets.topic.num.partitions=5",

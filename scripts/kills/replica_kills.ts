@@ -116,8 +116,10 @@ const cluster = await BrokerCluster.start({
   isSecure: flags.secure === 1,
   isKraft: flags.kraft === 1,
   overrides: [
-    "default.replication.factor=3",
-    "min.insync.replicas=2",
+    // Only Apache Kafka's brokers need settings to replicate.
+    ...flags.kafka === 0
+      ? []
+      : ["default.replication.factor=3", "min.insync.replicas=2"],
     `zookeeper.session.timeout.ms=${flags.session}`,
     "zookeeper.connection.timeout.ms=60000",
     `broker.session.timeout.ms=${flags.session}`,

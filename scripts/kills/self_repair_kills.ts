@@ -43,8 +43,6 @@ const cluster = await BrokerCluster.start({
   overrides: [
     "auto.repair.mode=on",
     "auto.repair.grace.ms=5000",
-    "default.replication.factor=3",
-    "min.insync.replicas=2",
     "offsets.topic.num.partitions=5",
     "transaction.state.log.num.partitions=5",
     "group.initial.rebalance.delay.ms=0",

@@ -125,11 +125,10 @@ function noteDelivery({ value, partition, offset }: ShareRecord): number {
 
 async function createQueue(): Promise<void> {
   const results = await admin.createTopics([
-    { name: TOPIC, partitionCount: PARTITIONS, replicationFactor: 3 },
+    { name: TOPIC, partitionCount: PARTITIONS },
     {
       name: DEAD_LETTERS,
       partitionCount: 1,
-      replicationFactor: 3,
       configs: { "errors.deadletterqueue.group.enable": "true" },
     },
   ]);
@@ -243,10 +242,7 @@ const cluster = await BrokerCluster.start({
   brokerCount: 3,
   problem,
   overrides: [
-    "min.insync.replicas=2",
-    "offsets.topic.replication.factor=3",
     "offsets.topic.num.partitions=3",
-    "share.coordinator.state.topic.replication.factor=3",
     "share.coordinator.state.topic.num.partitions=6",
   ],
 });

@@ -97,10 +97,7 @@ const cluster = await BrokerCluster.start({
   brokerCount: 3,
   problem,
   overrides: [
-    "min.insync.replicas=2",
-    "offsets.topic.replication.factor=3",
     "offsets.topic.num.partitions=1",
-    "share.coordinator.state.topic.replication.factor=3",
     "share.coordinator.state.topic.num.partitions=3",
   ],
 });
@@ -130,7 +127,6 @@ try {
     ...await admin.createTopics([{
       name: TOPIC,
       partitionCount: PARTITIONS,
-      replicationFactor: 3,
     }]),
     ...await admin.alterConfigs([{
       resource: { type: ConfigResourceType.group, name: GROUP },

@@ -211,7 +211,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
   },
   "rebuild-keeps-min-isr": {
     file: "broker/features/replica_checks/bad_replicas.ts",
-    expression: 'others.length < log.config["min.insync.replicas"]',
+    expression: "others.length < minIsrInForce(log.config, { replicas })",
     without: "false",
     caughtBy: {
       testFile: REPLICA_CHECKS_TEST,

@@ -18,6 +18,7 @@ import type { Host } from "../../platform/host/host.ts";
 import type { CreateTopicOptions } from "../../replication/controller/cluster.ts";
 import { logEvent } from "../../platform/logging/events.ts";
 import { clientOfActor } from "../../platform/monitor/audit_events.ts";
+import { configuredReplicationFactor } from "../../platform/config/broker/replication_defaults.ts";
 
 interface AutoCreator extends TopicMaker {
   readonly host: Pick<Host, "clock">;
@@ -160,7 +161,7 @@ export class AutoCreation {
       await createImplicitly(this.#broker, {
         name,
         partitionCount: config["num.partitions"],
-        replicationFactor: config["default.replication.factor"],
+        replicationFactor: configuredReplicationFactor(config),
       }, actor);
       this.#rejection = null;
       logEvent(logger, {

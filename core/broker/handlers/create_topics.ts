@@ -29,6 +29,8 @@ import { countMutations } from "../quotas/client_throttle.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import { mayCreateTopic } from "../auth/topic_creation.ts";
+import { configuredReplicationFactor } from "../../platform/config/broker/replication_defaults.ts";
+import { automaticReplicationFactor } from "../../replication/metadata/default_replicas.ts";
 
 export type Uses =
   | "configLayers"
@@ -129,7 +131,11 @@ async function createOne(
       errorMessage: null,
       numPartitions: created.partitionCount,
       replicationFactor: created.replicationFactor,
-      configs: describeTopicConfig(config, broker.configLayers).map((
+      configs: describeTopicConfig(
+        config,
+        broker.configLayers,
+        created.replicationFactor,
+      ).map((
         entry,
       ) => ({
         name: entry.name,
@@ -234,15 +240,16 @@ function shapeOf(topic: TopicRequest, { broker }: HandlerContext<Uses>): Shape {
     );
   }
   const replicationFactor = topic.replicationFactor === DEFAULT
-    ? config["default.replication.factor"]
+    ? configuredReplicationFactor(config)
     : topic.replicationFactor;
-  const brokerCount = broker.cluster.image.brokers.size;
-  if (replicationFactor < 1) {
+  const { image } = broker.cluster;
+  if (replicationFactor !== undefined && replicationFactor < 1) {
     throw new KafkaError(
       "INVALID_REPLICATION_FACTOR",
-      `Replication factor must be from 1 to ${brokerCount}, or -1 for the ` +
+      `Replication factor must be from 1 to ${image.brokers.size}, or -1 for the ` +
         `default (${
-          config["default.replication.factor"]
+          configuredReplicationFactor(config) ??
+            automaticReplicationFactor(image)
         }), not ${replicationFactor}.`,
     );
   }

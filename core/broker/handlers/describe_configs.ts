@@ -13,6 +13,7 @@ import {
   describeClusterConfig,
   describeGroupConfig,
   describeTopicConfig,
+  withReplicationDefault,
 } from "../../platform/config/describe.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -37,6 +38,11 @@ import { describeLoggers } from "../monitor/loggers.ts";
 import { OWN_NAME } from "../api/api_negotiation.ts";
 import { isMirrorState } from "../../platform/config/topic/mirror_state.ts";
 import { settingsFromController } from "../common/metadata_quorum.ts";
+import { configuredReplicationFactor } from "../../platform/config/broker/replication_defaults.ts";
+import {
+  automaticReplicationFactor,
+  replicationFactorOf,
+} from "../../replication/metadata/default_replicas.ts";
 
 type Uses = "configLayers" | "listenerTls" | "log" | "quorum" | "tiered";
 
@@ -139,11 +145,13 @@ function entriesOf(
 ): ConfigEntry[] {
   if (isOfLoggers(broker, resource)) return describeLoggers(broker.log);
   const target = configTarget(broker, resource);
+  const { image } = broker.cluster;
   switch (target.kind) {
     case "topic":
       return describeTopicConfig(
         overridesOf(broker, target),
         broker.configLayers,
+        replicationFactorOf(image.topics.get(resource.resourceName)!),
         isWanted,
       );
     case "group":
@@ -151,7 +159,9 @@ function entriesOf(
         overridesOf(broker, target),
         broker.configLayers,
       );
-    case "thisBroker":
+    case "thisBroker": {
+      const factor = configuredReplicationFactor(broker.config) ??
+        automaticReplicationFactor(image);
       return describeBrokerConfig({
         ...broker.configLayers,
         fixed: new Map([
@@ -162,8 +172,9 @@ function entriesOf(
         entry.source === ConfigSource.DEFAULT_CONFIG &&
           followsMemoryLimit(entry.name)
           ? { ...entry, value: String(broker.config[entry.name]) }
-          : entry
+          : withReplicationDefault(entry, factor)
       );
+    }
     case "allBrokers":
       return describeClusterConfig(overridesOf(broker, target));
   }

@@ -51,6 +51,7 @@ import {
 import { readFencedBrokers } from "../common/fenced_brokers.ts";
 import { checkEarlierRemoval } from "./removed_broker.ts";
 import { eventFacts } from "../../platform/logging/events.ts";
+import { isConfigured } from "../../platform/config/broker/release_defaults.ts";
 
 /**
  * A broker that was killed is registered until its session expires; a server counts
@@ -125,7 +126,9 @@ export async function joinCluster(
     // A broker with an embedded coordinator is the only replica of everything.
     storage: hasEmbeddedCoordinator(config) ? undefined : {
       report: () => storage!,
-      minIsr: config["min.insync.replicas"],
+      minIsr: isConfigured(config, "min.insync.replicas")
+        ? config["min.insync.replicas"]
+        : null,
     },
     recovery: {
       describeLogs: (brokerId, queries) =>

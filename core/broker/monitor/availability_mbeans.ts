@@ -16,6 +16,8 @@ import {
   removedBrokers,
 } from "../../replication/metadata/broker_marks.ts";
 import { RESPONDING_MS } from "../../replication/metadata/link_faults.ts";
+import { configuredReplicationFactor } from "../../platform/config/broker/replication_defaults.ts";
+import { unreplicatedTopics } from "../../replication/metadata/default_replicas.ts";
 
 export function availabilityRows(broker: Broker): MbeanRow[] {
   return [
@@ -46,6 +48,13 @@ export function availabilityRows(broker: Broker): MbeanRow[] {
             image,
             wantedReplicas(broker.config, image.topics.keys()),
           ).join(", ");
+        },
+        UnreplicatedTopics: () => {
+          if (configuredReplicationFactor(broker.config) === 1) return "";
+          const { image } = broker.cluster;
+          const internal = wantedReplicas(broker.config, image.topics.keys());
+          return unreplicatedTopics(image).filter((name) => !internal.has(name))
+            .join(", ");
         },
       },
       long: { ClockSkewMs: () => broker.heartbeats.clockSkewMs },

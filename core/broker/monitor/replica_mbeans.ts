@@ -17,6 +17,7 @@ import type {
   Partition,
 } from "../../replication/replicas/partition.ts";
 import { reachesQuorum } from "./voter_mbeans.ts";
+import { minIsrInForce } from "../../platform/config/broker/replication_defaults.ts";
 
 export function replicaRows(broker: Broker): MbeanRow[] {
   return [
@@ -170,6 +171,6 @@ export function isUnderReplicated(
 
 /** As in Apache Kafka, the minimum is capped at the number of replicas. */
 function inSyncBeyondMin({ leadership, log }: Partition): number {
-  const wanted = log?.config["min.insync.replicas"] ?? 1;
+  const wanted = log ? minIsrInForce(log.config, leadership) : 1;
   return leadership.isr.length - Math.min(wanted, leadership.replicas.length);
 }

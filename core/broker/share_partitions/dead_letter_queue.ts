@@ -29,6 +29,7 @@ import {
 import { type Access, Authorizer } from "../auth/authorizer.ts";
 import { ownerOf } from "./dead_letter_owner.ts";
 import { createImplicitly } from "../common/internal_topic.ts";
+import { configuredReplicationFactor } from "../../platform/config/broker/replication_defaults.ts";
 
 const BATCH_BYTES = 512 * 1024;
 
@@ -127,7 +128,7 @@ export class DeadLetterQueue {
       await createImplicitly(this.#options, {
         name,
         partitionCount: config["num.partitions"],
-        replicationFactor: config["default.replication.factor"],
+        replicationFactor: configuredReplicationFactor(config),
         config: new Map([[DEAD_LETTER_OPT_IN, "true"]]),
       });
     }

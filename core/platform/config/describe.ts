@@ -24,6 +24,7 @@ import { topicConfig } from "./topic/topic_config.ts";
 import { configuredTopic } from "./topic/topic_defaults.ts";
 import { formatValue } from "./value.ts";
 import { baseKey, isChangeableForListener } from "./broker/listener_keys.ts";
+import { defaultMinIsr } from "./broker/replication_defaults.ts";
 
 /** Where a value comes from, by the protocol's numbers. */
 export const ConfigSource = {
@@ -70,10 +71,12 @@ export interface ConfigEntry extends ConfigSynonym {
  *
  * @param overrides The topic's own values by setting name.
  * @param layers The configuration of the broker that responds.
+ * @param replicationFactor The topic's, which decides the default of `min.insync.replicas`.
  */
 export function describeTopicConfig(
   overrides: ReadonlyMap<string, string>,
   layers: BrokerConfigLayers,
+  replicationFactor: number,
   isWanted: (name: string) => boolean = () => true,
 ): ConfigEntry[] {
   const config = configuredTopic(
@@ -100,7 +103,10 @@ export function describeTopicConfig(
       const source = ConfigSource.DYNAMIC_TOPIC_CONFIG;
       synonyms.unshift({ name, value, source });
     }
-    return entry(name, value, { row, synonyms, readOnly: false });
+    return withReplicationDefault(
+      entry(name, value, { row, synonyms, readOnly: false }),
+      replicationFactor,
+    );
   });
   for (const name of IGNORED_KEYS.filter(isWanted)) {
     const value = overrides.get(name);
@@ -114,6 +120,25 @@ export function describeTopicConfig(
     entries.push(entry(name, value, { row, synonyms, readOnly: false }));
   }
   return entries;
+}
+
+/** Shows the default that is in force at this replication factor, if the setting follows it. */
+export function withReplicationDefault(
+  described: ConfigEntry,
+  replicationFactor: number,
+): ConfigEntry {
+  const { name } = described;
+  if (name !== "min.insync.replicas" && name !== "default.replication.factor") {
+    return described;
+  }
+  const value = String(
+    name === "min.insync.replicas"
+      ? defaultMinIsr(replicationFactor)
+      : replicationFactor,
+  );
+  const inForce = <T extends ConfigSynonym>(each: T): T =>
+    each.source === ConfigSource.DEFAULT_CONFIG ? { ...each, value } : each;
+  return { ...inForce(described), synonyms: described.synonyms.map(inForce) };
 }
 
 /** The settings of a group. Those that Apache Kafka lacks or hides are shown only if set. */

@@ -88,6 +88,7 @@ Deno.test("the older timestamp limit applies if the newer ones are not set", () 
   const [shown] = describeTopicConfig(
     new Map(Object.entries(older)),
     layers({}),
+    1,
   ).filter(({ name }) => name === "message.timestamp.before.max.ms");
   equal(shown.value, "9223372036854775807");
 });
@@ -98,6 +99,7 @@ Deno.test("describeTopicConfig() returns source and synonyms as Kafka does", () 
     layers({ "log.segment.bytes": "4096", "log.retention.hours": "1" }, {
       "message.max.bytes": "77",
     }),
+    1,
   );
   const segment = find(entries, "segment.bytes");
   equal(segment.value, "2048");
@@ -201,6 +203,7 @@ Deno.test("numbers beyond 2^53 are described to the last digit", () => {
       ["segment.ms", "9223372036854775807"],
     ]),
     broker,
+    1,
   );
   equal(find(topic, "retention.ms").value, "9007199254740993");
   equal(find(topic, "segment.ms").value, "9223372036854775807");

@@ -101,8 +101,8 @@ export interface ClusterOptions {
   readonly storage?: {
     /** Called after `beforeJoining`. */
     readonly report: () => StorageReport;
-    /** `min.insync.replicas` of the configuration file. */
-    readonly minIsr: number;
+    /** `min.insync.replicas` of the configuration file; `null` if it is not set. */
+    readonly minIsr: number | null;
   };
   /** How to compare logs as controller. Without it, they are not compared. */
   readonly recovery?: RecoveryOptions;
@@ -118,8 +118,9 @@ export interface ClusterOptions {
 
 export interface CreateTopicOptions {
   readonly name: string;
-  /** At least 1, like `replicationFactor`, unless `assignments` is given. */
+  /** At least 1, unless `assignments` is given. */
   readonly partitionCount?: number;
+  /** If omitted, one replica for each node, up to three. */
   readonly replicationFactor?: number;
   /** The replicas of each partition, by partition number starting at 0. */
   readonly assignments?: ReadonlyMap<number, readonly number[]>;

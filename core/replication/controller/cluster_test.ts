@@ -58,7 +58,6 @@ Deno.test("createTopic() writes Kafka's znodes and resolves when there are leade
     const created = await cluster.createTopic({
       name: "t1",
       partitionCount: 2,
-      replicationFactor: 1,
       config: new Map([["cleanup.policy", "compact"]]),
     });
     deepEqual(created.assignments, [[1], [1]]);

@@ -60,8 +60,8 @@ export interface BrokerStart {
   readonly intactSince: number;
   /** The broker epoch of its last start on an empty disk. */
   readonly diskSince: number;
-  /** `min.insync.replicas` of its configuration file. */
-  readonly minIsr: number;
+  /** `min.insync.replicas` of its configuration file; `null` if it is not set. */
+  readonly minIsr: number | null;
 }
 
 export interface FeatureRange {
@@ -135,6 +135,8 @@ export interface TopicImage {
   readonly topicId: string;
   /** Whether its znode has lost the id, because an older tool has written it. */
   readonly isIdLost?: boolean;
+  /** Whether a request or a setting has asked for a single replica. */
+  readonly isOneReplicaChosen?: boolean;
   /** Indexed by partition number. */
   readonly partitions: readonly PartitionImage[];
   /** Overrides only, by Kafka's setting names. */

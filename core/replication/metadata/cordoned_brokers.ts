@@ -10,7 +10,13 @@ import {
   portOf,
 } from "../../platform/config/broker/machine_brokers.ts";
 import type { ClusterImage, RegisteredBroker } from "./cluster_image.ts";
-import { nodeKey, nodeLookup, placesOf, spreadOf } from "./failure_domains.ts";
+import {
+  nodeKey,
+  nodeLookup,
+  nodesOf,
+  placesOf,
+  spreadOf,
+} from "./failure_domains.ts";
 import {
   type BrokerStatus,
   canTakeReplicas,
@@ -128,11 +134,17 @@ export function openBrokers(
  * offline broker. They are known from their replicas, and only if nodes run several brokers.
  */
 export function brokersOfOfflineNodes(image: Brokers): RegisteredBroker[] {
+  return nodesOf([...image.brokers.values()]).length === image.brokers.size
+    ? []
+    : offlineReplicaHolders(image);
+}
+
+/** Stand-ins for the brokers that have replicas, and whose nodes are offline. */
+export function offlineReplicaHolders(image: Brokers): RegisteredBroker[] {
   const online = [...image.brokers.values()].map((broker) => ({
     id: broker.id,
     node: nodeKey(broker),
   }));
-  if (nodeCountOf(online) === online.length) return [];
   const nodeOf = nodeLookup(online);
   const holders = new Set(
     image.topics.values().flatMap(({ partitions }) => partitions)

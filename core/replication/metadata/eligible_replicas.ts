@@ -15,6 +15,7 @@ import type {
   ReplicaEpoch,
   TopicImage,
 } from "./cluster_image.ts";
+import { defaultMinIsr } from "../../platform/config/broker/replication_defaults.ts";
 
 const MIN_ISR = "min.insync.replicas";
 
@@ -40,7 +41,8 @@ export function effectiveMinIsr(
   { replicas, addingReplicas }: PartitionImage,
 ): number | null {
   if (replicas.length < 2) return null;
-  let minIsr = replicas.length - addingReplicas.length;
+  const replicaCount = replicas.length - addingReplicas.length;
+  let minIsr = replicaCount;
   for (const id of replicas) {
     const broker = image.brokers.get(id);
     if (broker !== undefined && broker.start === undefined) return null;
@@ -48,7 +50,10 @@ export function effectiveMinIsr(
       image.brokerConfigs.get(id)?.get(MIN_ISR) ??
       image.brokerDefaultConfig.get(MIN_ISR) ?? broker?.start?.minIsr;
     if (configured !== undefined) {
-      minIsr = Math.min(minIsr, Number(configured) || 1);
+      minIsr = Math.min(
+        minIsr,
+        Number(configured ?? defaultMinIsr(replicaCount)) || 1,
+      );
     }
   }
   return minIsr;

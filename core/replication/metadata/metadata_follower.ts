@@ -331,7 +331,11 @@ export class MetadataFollower {
     ]);
     this.#assignments.set(name, assignment);
     const topic = topicImage(name, assignment, states, config);
-    draft.setTopic(isIdLost ? { ...topic, isIdLost } : topic);
+    draft.setTopic({
+      ...topic,
+      ...isIdLost && { isIdLost },
+      ...parsed.isOneReplicaChosen && { isOneReplicaChosen: true },
+    });
   }
 
   async #readPartitions(

@@ -156,7 +156,9 @@ export function encodeBroker(
       kq_start: {
         intact_since: start.intactSince,
         disk_since: start.diskSince,
-        min_isr: start.minIsr,
+        // An older controller reads only the lower bound.
+        min_isr: start.minIsr ?? 1,
+        ...(start.minIsr === null && { min_isr_unset: 1 }),
       },
     }),
   });
@@ -207,11 +209,11 @@ function parseDirectories(json: unknown): BrokerDirectories {
 }
 
 function parseStart(json: unknown): BrokerStart {
-  const { intact_since, disk_since, min_isr } = objectOf(json);
+  const { intact_since, disk_since, min_isr, min_isr_unset } = objectOf(json);
   return {
     intactSince: Number(intact_since),
     diskSince: Number(disk_since),
-    minIsr: Number(min_isr),
+    minIsr: min_isr_unset === undefined ? Number(min_isr) : null,
   };
 }
 
@@ -240,6 +242,8 @@ export interface TopicAssignment {
   readonly replicas: ReadonlyMap<number, readonly number[]>;
   readonly adding: ReadonlyMap<number, readonly number[]>;
   readonly removing: ReadonlyMap<number, readonly number[]>;
+  /** Whether a request or a setting has asked for a single replica. Only kq writes it, and Kafka ignores it. */
+  readonly isOneReplicaChosen?: boolean;
 }
 
 export function encodeTopic(assignment: TopicAssignment): Uint8Array {
@@ -249,6 +253,7 @@ export function encodeTopic(assignment: TopicAssignment): Uint8Array {
     adding_replicas: Object.fromEntries(assignment.adding),
     removing_replicas: Object.fromEntries(assignment.removing),
     version: 3,
+    ...(assignment.isOneReplicaChosen && { kq_one_replica: 1 }),
   });
 }
 
@@ -259,6 +264,7 @@ export function parseTopic(path: string, data: Uint8Array): TopicAssignment {
     replicas: brokersByPartition(json.partitions),
     adding: brokersByPartition(json.adding_replicas),
     removing: brokersByPartition(json.removing_replicas),
+    ...(json.kq_one_replica !== undefined && { isOneReplicaChosen: true }),
   };
 }
 

@@ -33,7 +33,7 @@ Deno.test("a leader that writes nothing leaves its epoch in the log (KAFKA-7415)
 Deno.test("the high watermark advances once a lagging follower has left the ISR (KAFKA-13091)", () =>
   withPartition(async (scene) => {
     const { sim, partition, log } = scene;
-    partition.update(LEADING, log);
+    partition.update({ ...LEADING, replicas: [1, 2] }, log);
     append(scene, "a", "b");
     fetched(scene, 2, 1);
     strictEqual(log.highWatermark, 1);
@@ -98,7 +98,7 @@ Deno.test("a broker that may have lost its leadership does not report the log en
 Deno.test("a follower below the log start offset gets OFFSET_OUT_OF_RANGE, not a diverging epoch (KAFKA-12996)", () =>
   withPartition((scene) => {
     const { partition, log } = scene;
-    partition.update({ ...LEADING, isr: [1] }, log);
+    partition.update({ ...LEADING, replicas: [1, 2], isr: [1] }, log);
     append(scene, "a", "b", "c");
     partition.deleteRecordsBefore(2);
     const read = (offset: number) =>

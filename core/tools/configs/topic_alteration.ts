@@ -7,6 +7,7 @@ import {
   type ConfigChange,
   type ConfigResource,
   ConfigResourceType,
+  ConfigSource,
 } from "../../client/admin/types.ts";
 import type { CallFlags } from "../../platform/base/command_call.ts";
 import { type Effects, errorsOf } from "../change/effects.ts";
@@ -178,8 +179,10 @@ export async function minInSyncAfter(
   const [{ entries: [entry] }] = await admin.describeConfigs([
     topicResource(names[0]),
   ], { keys: [MIN_ISR], includeSynonyms: true });
-  const value = entry && (await valueAfterUnset(admin, entry))?.value;
-  return value ? Number(value) : undefined;
+  const inherited = entry && await valueAfterUnset(admin, entry);
+  // The default follows the number of replicas, so it allows every replication factor.
+  if (inherited?.source === ConfigSource.default) return 1;
+  return inherited?.value ? Number(inherited.value) : undefined;
 }
 
 /** @param pace For the reassignment back, such as its throttle. */

@@ -5,6 +5,9 @@ import { nodesOf } from "../../replication/metadata/failure_domains.ts";
 import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
 import type { ClusterHealth } from "../health/cluster_health.ts";
 import { nameList } from "../cli/item_errors.ts";
+import {
+  expectedReplicationFactor,
+} from "../../platform/config/broker/replication_defaults.ts";
 
 const MIN_IN_SYNC = "min.insync.replicas";
 const UNCLEAN = "unclean.leader.election.enable";
@@ -70,7 +73,7 @@ export const topicChecks: readonly Check[] = [{
   ofFile: ({ config, path }) =>
     tooFewSpare(
       "a new topic",
-      config["default.replication.factor"],
+      expectedReplicationFactor(config),
       config[MIN_IN_SYNC],
       `in ${path}, a higher default.replication.factor or`,
     ),

@@ -44,6 +44,8 @@ import {
 } from "./running_nodes.ts";
 import { blockedLine, type BlockedVoter } from "./voter_views.ts";
 import { type NotChecked, notChecked } from "../cli/check_result.ts";
+import { SAFE_REPLICATION_FACTOR } from "../../platform/config/broker/replication_defaults.ts";
+import { nameList } from "../cli/item_errors.ts";
 
 export interface ClusterHealth {
   /** True if ACLs hide topics from this user. */
@@ -77,6 +79,8 @@ export interface ClusterHealth {
   readonly badReplicas: readonly BadReplica[];
   /** Warnings, which fail no check. */
   readonly caveats: readonly string[];
+  /** Topics with one replica on a larger cluster, which no user has chosen. They fail no check. */
+  readonly unreplicatedTopics: readonly string[];
   /** Why the lists of problems, and `tolerance`, may be too optimistic. */
   readonly notChecked: readonly NotChecked[];
 }
@@ -248,6 +252,9 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     ),
     isNodeUnresponsive: unresponsive.size > 0,
     badReplicas: data.badReplicas,
+    unreplicatedTopics: names.filter((name) =>
+      data.unreplicatedTopics.has(name)
+    ),
     caveats: [
       ...lacksThirdVoter({ brokers, voters })
         ? [
@@ -260,6 +267,22 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
       ...views.warnings,
     ],
   };
+}
+
+/** The warning for topics that a single disk failure loses, if there are any. */
+export function unreplicatedWarnings(
+  { unreplicatedTopics: names, brokers }: ClusterHealth,
+): string[] {
+  if (names.length === 0) return [];
+  const factor = Math.min(
+    Math.max(nodesOf(brokers).length, 2),
+    SAFE_REPLICATION_FACTOR,
+  );
+  return [
+    `only one replica, which a disk failure loses: ${nameList(names)} ` +
+    `(add replicas with kq topic alter TOPIC --replication-factor ${factor}, ` +
+    "or accept the risk with kq config set topic TOPIC min.insync.replicas=1)",
+  ];
 }
 
 /** Whether the brokers could survive a node failure, but an incomplete quorum does not. */

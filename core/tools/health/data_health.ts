@@ -50,6 +50,8 @@ interface DataHealth {
   readonly badReplicas: BadReplica[];
   /** Internal topics that the controller has yet to replicate to more nodes. */
   readonly growingTopics: ReadonlySet<string>;
+  /** Topics with one replica on a larger cluster, which no user has chosen. */
+  readonly unreplicatedTopics: ReadonlySet<string>;
   readonly maintenanceBrokers: readonly number[];
   /** Removed and drained brokers, which get no replicas. */
   readonly closedBrokers: readonly number[];
@@ -255,11 +257,12 @@ export function judgeDataHealth(
       partition: Number(keys.partition),
     }))
   );
-  const growingTopics = new Set(
-    brokers.flatMap(({ mbeans }) => called(mbeans, "Availability")).flatMap((
-      { attributes: { GrowingTopics: names } },
-    ) => names ? String(names).split(", ") : []),
-  );
+  const topicsIn = (attribute: string): Set<string> =>
+    new Set(
+      brokers.flatMap(({ mbeans }) => called(mbeans, "Availability")).flatMap((
+        { attributes: { [attribute]: names } },
+      ) => names ? String(names).split(", ") : []),
+    );
   return {
     problems,
     dataProblems,
@@ -267,7 +270,8 @@ export function judgeDataHealth(
     lacksCoordinator: cutOff.length > 0 && cutOff.length === brokers.length,
     diskFailures,
     badReplicas,
-    growingTopics,
+    growingTopics: topicsIn("GrowingTopics"),
+    unreplicatedTopics: topicsIn("UnreplicatedTopics"),
     closedBrokers: (["removed", "drained"] as const).flatMap((mark) =>
       markedBrokers(brokers.flatMap(({ mbeans }) => mbeans), mark) ?? []
     ),

@@ -12,6 +12,8 @@ export interface Settings {
   readonly all: ReadonlyMap<string, string>;
   /** The settings that are set on the topic or group itself. */
   readonly own: ReadonlySet<string>;
+  /** The names of the settings that neither the resource nor a broker sets. */
+  readonly builtIn?: ReadonlySet<string>;
 }
 
 export const NO_SETTINGS: Settings = { all: new Map(), own: new Set() };
@@ -65,6 +67,10 @@ export async function describeSettings(
       if (value !== null) all.set(name, value);
       if (source === OWN_SOURCES[kind]) own.add(name);
     }
-    return { all, own };
+    const builtIn = new Set(
+      entries.filter(({ source }) => source === ConfigSource.default)
+        .map(({ name }) => name),
+    );
+    return { all, own, builtIn };
   });
 }

@@ -178,6 +178,12 @@ export function skipReasonOf(
     ) {
       return "longer";
     }
+    // This default follows the number of replicas on each side.
+    if (
+      key === MIN_ISR && original.builtIn?.has(key) && copy.builtIn?.has(key)
+    ) {
+      return "unknown";
+    }
     if (flow.config["use.defaults.from"] !== "source") return "inherited";
     const isEstablished = !isNew && !isEmpty &&
       !flow.given.has("use.defaults.from") &&

@@ -72,13 +72,13 @@ export function stageOf({ state }: MirrorState): Stage {
 export async function targetDefaults(
   { target, flow }: FlowClients,
 ): Promise<Settings> {
-  const { all, own } = orThrow(
+  const { all, own, builtIn } = orThrow(
     (await readSettings(target, [flow.names.stateTopic]))[0],
   );
   if (all.size === 0) return NO_SETTINGS;
   const defaults = new Map(all).set("cleanup.policy", "delete");
   if (own.has("segment.bytes")) defaults.set("segment.bytes", String(GIB));
-  return { all: defaults, own: new Set() };
+  return { all: defaults, own: new Set(), builtIn };
 }
 
 export async function syncSettings(

@@ -2,7 +2,7 @@
 
 import type { Admin } from "../../client/admin.ts";
 import { describeFeatures, featureLevel } from "../../client/admin/features.ts";
-import { ConfigResourceType } from "../../client/admin/types.ts";
+import { ConfigResourceType, ConfigSource } from "../../client/admin/types.ts";
 import { errorOfCode } from "../../client/client_error.ts";
 import { KRAFT_VERSION } from "../../log/metadata_log/feature_levels.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
@@ -86,8 +86,10 @@ export async function replicationFactorWarning(
     type: ConfigResourceType.broker,
     name: `${remaining.find((id) => isOnline(placement, id))}`,
   }], { keys: [key] });
-  const factor = Number(entries.find(({ name }) => name === key)?.value);
-  return factor > remaining.length
+  const entry = entries.find(({ name }) => name === key);
+  const factor = Number(entry?.value);
+  // The default follows the size of the cluster.
+  return entry?.source !== ConfigSource.default && factor > remaining.length
     ? `warning: ${key} is ${factor}, so new topics will fail with only ${
       brokerList(remaining)
     }; lower it, or add a broker`

@@ -15,7 +15,7 @@ import { originOf } from "../../replication/metadata/reassigning_replicas.ts";
 import { throttleFlag } from "./throttle.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 import { directoryBrokers } from "./replica_directories.ts";
-import { replicaFacts } from "../topics/replica_status.ts";
+import { minInSyncOf } from "../topics/replica_status.ts";
 import { throttleWarnings } from "./throttle_warnings.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
 import { requireAlterCluster } from "../access/permissions.ts";
@@ -177,10 +177,11 @@ export async function checkedPlan(
     hasDirectories(plan) ? admin.describeLogDirs() : null,
   ]);
   const known = topics.filter(({ error }) => error === null);
-  const { liveBrokers, minInSync } = await replicaFacts(
-    admin,
-    known.map(({ name }) => name),
-  );
+  const [{ nodes }, minInSync] = await Promise.all([
+    admin.describeCluster(),
+    minInSyncOf(admin, known.map(({ name }) => name), { isSetOnly: true }),
+  ]);
+  const liveBrokers = new Set(nodes.map(({ id }) => id));
   checkMoves(
     plan,
     { topics, moving, logDirs, liveBrokers, minInSync },

@@ -11,6 +11,7 @@ import {
   isUnsupported,
 } from "../../client/client_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { ConfigSource } from "../../client/admin/types.ts";
 
 export type Trouble =
   /** A replica is not in sync; those that a reassignment adds do not count. */
@@ -68,10 +69,15 @@ export async function replicaFacts(
   };
 }
 
-/** The `min.insync.replicas` of the topics whose settings this user may read. */
+/**
+ * The `min.insync.replicas` of the topics whose settings this user may read.
+ *
+ * @param options `isSetOnly` omits a default, which follows the number of replicas.
+ */
 export async function minInSyncOf(
   admin: Admin,
   topics: readonly string[],
+  { isSetOnly = false }: { readonly isSetOnly?: boolean } = {},
 ): Promise<Map<string, number>> {
   const key = "min.insync.replicas";
   const type = ConfigResourceType.topic;
@@ -81,8 +87,9 @@ export async function minInSyncOf(
   ));
   const found = new Map<string, number>();
   for (const { resource, entries } of described) {
-    const value = entries.find(({ name }) => name === key)?.value;
-    if (value) found.set(resource.name, Number(value));
+    const entry = entries.find(({ name }) => name === key);
+    if (isSetOnly && entry?.source === ConfigSource.default) continue;
+    if (entry?.value) found.set(resource.name, Number(entry.value));
   }
   return found;
 }

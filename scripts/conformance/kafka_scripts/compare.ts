@@ -149,6 +149,7 @@ async function compare(tools: JavaTools, directory: string): Promise<number> {
     nodes: ["broker,controller", "broker"],
     settings: (node) => ({
       ...saslSettings(node),
+      "default.replication.factor": "1",
       "auto.create.topics.enable": "false",
       "authorizer.class.name":
         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -93,6 +93,8 @@ async function survey(
     directory,
     nodes: ["broker,controller", "broker"],
     settings: {
+      // Apache Kafka's default, so that both sides create the same topics.
+      "default.replication.factor": "1",
       "offsets.topic.num.partitions": "1",
       "transaction.state.log.num.partitions": "1",
     },

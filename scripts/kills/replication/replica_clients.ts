@@ -105,11 +105,7 @@ export class ReplicaClients {
       ...ReplicaCopies.topics,
     ];
     const made = await this.#admin.createTopics(
-      topics.map((topic) => ({
-        ...topic,
-        replicationFactor: 3,
-        configs: { "min.insync.replicas": "2" },
-      })),
+      topics,
     );
     for (const { error } of made) if (error !== null) throw error;
     const isOver = () => this.#isOver;

@@ -13,6 +13,7 @@ import type { BrokerView } from "../../api/broker.ts";
 import type { DeletedFile } from "./deleted_segments.ts";
 import type { BrokerCalls } from "../../../replication/replicas/compare/requests.ts";
 import { PEER_HEARTBEAT } from "../../../replication/replicas/peer_heartbeats.ts";
+import { minIsrInForce } from "../../../platform/config/broker/replication_defaults.ts";
 
 type Uses = "logDirs" | "metrics" | "partitions" | "replicas";
 
@@ -168,7 +169,7 @@ export class BadReplicas {
     if (!sources.every((id) => goodReplicas.includes(id))) {
       return "the replica that it would be copied from is not known to be good";
     }
-    if (others.length < log.config["min.insync.replicas"]) {
+    if (others.length < minIsrInForce(log.config, { replicas })) {
       const step = isr.length < replicas.length
         ? "bring another replica back into the ISR"
         : "add a replica, or lower that setting";

@@ -11,6 +11,7 @@ import { brokerListeners, isDedicatedController } from "./listeners.ts";
 import { baseKey } from "./listener_keys.ts";
 import { effectiveGroupConfig, STREAMS_LIMITS } from "../group/group_config.ts";
 import { normalPath } from "../../host/paths.ts";
+import { expectedReplicationFactor } from "./replication_defaults.ts";
 
 /** The data directories of a broker, in order. */
 export function dataDirectories(config: BrokerConfig): string[] {
@@ -271,7 +272,7 @@ const SELECTORS: readonly string[] = [
 export function doubtfulSettings(config: BrokerConfig): string[] {
   const doubts: string[] = [];
   const inSync = config["min.insync.replicas"];
-  const replicas = config["default.replication.factor"];
+  const replicas = expectedReplicationFactor(config);
   if (inSync > replicas) {
     doubts.push(
       `min.insync.replicas (${inSync}) is more than ` +

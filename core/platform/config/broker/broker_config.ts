@@ -188,7 +188,9 @@ export const brokerRowsUsed = {
     type: "int",
     default: 1,
     importance: "medium",
-    doc: "Default replication factor of new topics.",
+    doc:
+      "Default replication factor of new topics. Unless it is set, a topic gets " +
+      "one replica for each node of the cluster, up to three.",
   },
   "delegation.token.expiry.check.interval.ms": {
     type: "long",
@@ -837,7 +839,9 @@ export const brokerRowsUsed = {
     min: 1,
     importance: "high",
     dynamic: "cluster-wide",
-    doc: "Minimum ISR size for a write with acks=all to succeed.",
+    doc:
+      "Minimum ISR size for a write with acks=all to succeed. Unless it is set, " +
+      "it is 2 for a partition with three or more replicas.",
   },
   "new.replicas.enable": {
     type: "boolean",

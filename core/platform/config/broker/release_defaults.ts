@@ -12,8 +12,15 @@ type Texts = ReadonlyMap<string, string>;
 
 export const DEFAULTS_VERSION = "kafka.defaults.version";
 
-/** A symbol, so that it stays in copies of a configuration and is in no list of settings. */
-const SEGMENT_SIZE_SET = Symbol("log.segment.bytes is set");
+/**
+ * The settings that behave differently if they are set, even to their default. Each has a symbol,
+ * which stays in copies of a configuration and is in no list of settings.
+ */
+const SET_MARKS = {
+  "default.replication.factor": Symbol("default.replication.factor is set"),
+  "log.segment.bytes": Symbol("log.segment.bytes is set"),
+  "min.insync.replicas": Symbol("min.insync.replicas is set"),
+} as const;
 
 const KAFKA_4: Texts = new Map([
   [DEFAULTS_VERSION, "4"],
@@ -47,14 +54,15 @@ export function readBrokerConfig(
     ? new Map([...KAFKA_4, ...texts])
     : texts;
   const config = readConfig(brokerConfig, all, options);
-  return texts.has("log.segment.bytes")
-    ? Object.assign(config, { [SEGMENT_SIZE_SET]: true })
-    : config;
+  for (const [key, mark] of Object.entries(SET_MARKS)) {
+    if (texts.has(key)) Object.assign(config, { [mark]: true });
+  }
+  return config;
 }
 
-/** Whether `log.segment.bytes` is set, even if to its default. */
-export function hasOwnSegmentSize(config: BrokerConfig): boolean {
-  return SEGMENT_SIZE_SET in config;
+/** Whether a setting is set, even if to its default. `false` for a setting that has no mark. */
+export function isConfigured(config: BrokerConfig, key: string): boolean {
+  return key in SET_MARKS && SET_MARKS[key as keyof typeof SET_MARKS] in config;
 }
 
 /** A setting's default under these static settings, as DescribeConfigs shows it. */

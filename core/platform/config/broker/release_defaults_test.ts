@@ -27,6 +27,7 @@ Deno.test("DescribeConfigs reports a default of Kafka 4 as a default", () => {
   const [{ value, source, synonyms }] = describeTopicConfig(
     new Map(),
     { fixed: texts, clusterWide: new Map(), thisBroker: new Map() },
+    1,
     (name) => name === AFTER,
   );
   deepStrictEqual(

@@ -287,7 +287,9 @@ export const topicConfig = configTable({
     importance: "medium",
     dynamic: "cluster-wide",
     synonyms: ["min.insync.replicas"],
-    doc: "Minimum ISR size for a write with acks=all to succeed.",
+    doc:
+      "Minimum ISR size for a write with acks=all to succeed. Unless it is set, " +
+      "it is 2 for a partition with three or more replicas.",
   },
   "mirror.promoted.offsets": {
     type: "list",
@@ -408,4 +410,6 @@ export const topicConfig = configTable({
 export type TopicConfig = Values<typeof topicConfig> & {
   /** Whether the topic sets `segment.bytes`, or the broker has changed its default. */
   readonly isSegmentSizeSet?: boolean;
+  /** Whether the topic or the broker sets `min.insync.replicas`; see `minIsrInForce`. */
+  readonly isMinIsrSet?: boolean;
 };

@@ -6,7 +6,7 @@
 
 import { HOUR_MS, MINUTE_MS } from "../../base/units.ts";
 import type { BrokerConfig } from "../broker/broker_config.ts";
-import { hasOwnSegmentSize } from "../broker/release_defaults.ts";
+import { isConfigured } from "../broker/release_defaults.ts";
 import { readConfig } from "../table.ts";
 import { type ConfigValue, LONG_MAX } from "../row.ts";
 import { type TopicConfig, topicConfig } from "./topic_config.ts";
@@ -58,7 +58,9 @@ function inForce(broker: BrokerConfig, overrides: Overrides): TopicConfig {
     "message.timestamp.before.max.ms": limitMs("before"),
     "message.timestamp.after.max.ms": limitMs("after"),
     isSegmentSizeSet: overrides.has("segment.bytes") ||
-      hasOwnSegmentSize(broker),
+      isConfigured(broker, "log.segment.bytes"),
+    isMinIsrSet: overrides.has("min.insync.replicas") ||
+      isConfigured(broker, "min.insync.replicas"),
   };
 }
 

@@ -47,11 +47,22 @@ export async function writeMoves(
     setOrDelete(adding, index, after.adding);
     setOrDelete(removing, index, after.removing);
   }
+  const isOneReplicaChosen = now.isOneReplicaChosen ||
+    steps.some(({ before, after }) =>
+      after.replicas.length === 1 &&
+      before.replicas.length - before.adding.length > 1
+    );
   await writeFenced(znodes, [
     {
       kind: "set",
       path,
-      data: encodeTopic({ ...now, replicas, adding, removing }),
+      data: encodeTopic({
+        ...now,
+        replicas,
+        adding,
+        removing,
+        isOneReplicaChosen,
+      }),
       version: stat.version,
     },
     ...steps.map(({ index, state, partitionEpoch }) => ({

@@ -110,7 +110,11 @@ export class TopicAdmin {
       assignments,
     };
     if (validateOnly) return created;
-    await this.#writes.run(() => this.#writeNewTopic(created, config));
+    const isOneReplicaChosen = created.replicationFactor === 1 &&
+      (options.replicationFactor ?? options.assignments) !== undefined;
+    await this.#writes.run(() =>
+      this.#writeNewTopic(created, config, isOneReplicaChosen)
+    );
     await this.#await(
       (now) => hasLeaders(now.topicsById.get(topicId), assignments.length),
       options.timeoutMs,
@@ -143,6 +147,7 @@ export class TopicAdmin {
   async #writeNewTopic(
     { name, topicId, assignments }: CreatedTopic,
     config: ReadonlyMap<string, string>,
+    isOneReplicaChosen: boolean,
   ): Promise<void> {
     const noChange = new Map<number, number[]>();
     const entity = { kind: "topics", name } as const;
@@ -158,6 +163,7 @@ export class TopicAdmin {
             replicas: new Map(assignments.entries()),
             adding: noChange,
             removing: noChange,
+            isOneReplicaChosen,
           }),
           mode: "persistent",
         },

@@ -17,12 +17,14 @@ import type {
 import {
   brokersOfOfflineNodes,
   isFullyCordoned,
+  offlineReplicaHolders,
   openBrokers,
   type PlacementFacts,
 } from "../../metadata/cordoned_brokers.ts";
 import { collidingNames, topicNameProblem } from "../../metadata/topic_name.ts";
 import { brokersInMaintenance } from "../../metadata/maintenance.ts";
 import { brokerList } from "../../metadata/replica_logs.ts";
+import { automaticReplicationFactor } from "../../metadata/default_replicas.ts";
 
 /** Replicas by partition. */
 export type Assignments = readonly (readonly number[])[];
@@ -84,13 +86,21 @@ export function assignNewTopic(
     return checkAssignments(assignments, image, facts);
   }
   const partitionCount = options.partitionCount ?? 0;
-  const replicationFactor = options.replicationFactor ?? 0;
   if (partitionCount <= 0) {
     throw new KafkaError(
       "INVALID_PARTITIONS",
       "Number of partitions must be larger than 0.",
     );
   }
+  if (options.replicationFactor === undefined) {
+    // ZooKeeper mode keeps no registration of an offline broker, but its replicas show it.
+    facts = {
+      ...facts,
+      offline: facts.offline ?? offlineReplicaHolders(image),
+    };
+  }
+  const replicationFactor = options.replicationFactor ??
+    automaticReplicationFactor(image, facts.offline);
   const places = placesOf(
     chooseBrokers(image, replicationFactor, facts),
     image.brokers.values(),

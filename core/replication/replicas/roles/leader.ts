@@ -19,6 +19,7 @@ import { LeaderState } from "../leader/leader_state.ts";
 import { lowWatermark } from "../leader/low_watermark.ts";
 import type { LeaderFacts } from "../leader/standing.ts";
 import type { BrokerContext, LedPartition } from "./context.ts";
+import { minIsrInForce } from "../../../platform/config/broker/replication_defaults.ts";
 
 export interface LeaderAppendOptions {
   readonly nowMs: number;
@@ -180,9 +181,9 @@ export class Leader<P extends LedPartition> {
 
   /** A partition cannot require more replicas than it has; adding replicas do not count yet. */
   #minIsr(): number {
-    const { replicas, adding } = this.#partition.leadership;
-    const count = replicas.length - (adding?.length ?? 0);
-    return Math.min(this.log.config["min.insync.replicas"], count);
+    const { leadership } = this.#partition;
+    const count = leadership.replicas.length - (leadership.adding?.length ?? 0);
+    return Math.min(minIsrInForce(this.log.config, leadership), count);
   }
 
   /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER during a handover, or if a pause or a stalled disk may have cost the leadership. */

@@ -16,6 +16,7 @@ import { check } from "../scenario.ts";
 import type { ClusterBroker } from "./broker.ts";
 import { LogMarks } from "./watermarks.ts";
 import type { ClusterStates } from "./states.ts";
+import { minIsrInForce } from "../../../platform/config/broker/replication_defaults.ts";
 
 /** The committed history of a partition. */
 interface History {
@@ -120,7 +121,10 @@ export class ClusterJudge {
     check(
       !isSameLeaderState ||
         isr.length >=
-          Math.min(log.config["min.insync.replicas"], replicas.length),
+          Math.min(
+            minIsrInForce(log.config, leaderState.state),
+            replicas.length,
+          ),
       `${name} shows all up to ${highWatermark}, with ${isr} in sync`,
     );
     this.#checkInSync(partition, highWatermark, name);

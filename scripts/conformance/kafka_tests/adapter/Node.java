@@ -108,7 +108,13 @@ final class Node {
 
   void start(String clusterId) throws IOException {
     if (started()) return;
-    if (!IS_KAFKA) settings.put("cluster.id", clusterId);
+    if (!IS_KAFKA) {
+      settings.put("cluster.id", clusterId);
+      // The tests assume Kafka's defaults.
+      settings.putIfAbsent("default.replication.factor", "1");
+      settings.putIfAbsent("min.insync.replicas", "1");
+      settings.putIfAbsent("sasl.oauthbearer.allow.unverified.issuer", "true");
+    }
     try (var out = Files.newOutputStream(file)) {
       settings.store(out, null);
     }
