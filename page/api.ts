@@ -9,11 +9,23 @@ import type {
 /** In the tab's storage: unlike a cookie, it is not sent to other ports of the host. */
 const SESSION_KEY = "kq-session";
 
+/** The token of `kq console`. All tabs of this port share it, so that a link opens in a new tab. */
+const TOKEN_KEY = "kq-token";
+
 /** Dispatched on the window after a login or logout, or when the session ends. */
 export const SESSION_CHANGED = "kq-session-changed";
 
 /** The broker, or a proxy in front of it, has not delivered a result. The command may have run. */
 export class NoResponseError extends Error {}
+
+/** Stores the token in the URL of `kq console`, and removes it from the address bar. */
+export function takeToken(): void {
+  const token = /^#token=(\w+)$/.exec(location.hash)?.[1];
+  if (token === undefined) return;
+  localStorage.setItem(TOKEN_KEY, `Session ${token}`);
+  history.replaceState(null, "", "#/");
+  dispatchEvent(new Event(SESSION_CHANGED));
+}
 
 export async function sessionInfo(): Promise<SessionInfo> {
   return await (await ask("session", {})).json();
@@ -80,7 +92,8 @@ async function ask(
   init: RequestInit,
   proof?: string,
 ): Promise<Response> {
-  const authorization = proof ?? sessionStorage.getItem(SESSION_KEY);
+  const authorization = proof ?? sessionStorage.getItem(SESSION_KEY) ??
+    localStorage.getItem(TOKEN_KEY);
   const headers = { "x-kq": "1", ...authorization && { authorization } };
   const response = await fetch(`api/${path}`, { ...init, headers }).catch(
     noResponse,
@@ -92,6 +105,7 @@ async function ask(
 }
 
 function keepSession(authorization: string | null): void {
+  localStorage.removeItem(TOKEN_KEY);
   if (authorization === null) sessionStorage.removeItem(SESSION_KEY);
   else sessionStorage.setItem(SESSION_KEY, authorization);
   dispatchEvent(new Event(SESSION_CHANGED));

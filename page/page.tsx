@@ -3,7 +3,7 @@
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { SessionInfo } from "../core/broker/features/console/call.ts";
-import { logOut, SESSION_CHANGED, sessionInfo } from "./api.ts";
+import { logOut, SESSION_CHANGED, sessionInfo, takeToken } from "./api.ts";
 import { visible } from "./format.ts";
 import { Badge } from "./parts/basics.tsx";
 import { link, usePlace } from "./place.ts";
@@ -125,4 +125,6 @@ function useSession(): SessionInfo | Error | null {
   return session;
 }
 
+takeToken();
+addEventListener("hashchange", takeToken);
 render(<Page />, document.getElementById("page")!);

@@ -39,6 +39,7 @@ function issueToken(keysPath: string): string {
   const signed = [{ alg: "EdDSA", kid: "k" }, {
     sub: "alice",
     aud: "kq",
+    iss: "ours",
     iat,
     exp: iat + 3600,
   }]
@@ -58,6 +59,7 @@ Deno.test("the console of a broker with TLS, authentication and ACLs", async ({ 
       "listener.name.sasl_ssl.sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN,OAUTHBEARER",
       `sasl.oauthbearer.jwks.endpoint.url=file://${folder}/keys.json`,
       "sasl.oauthbearer.expected.audience=kq",
+      "sasl.oauthbearer.expected.issuer=ours",
     ],
   );
   const { net } = denoHost();

@@ -97,7 +97,7 @@ export default command({
       );
     }
     const files: string[] = [];
-    host.disk.makeDirectory(directory);
+    host.disk.makeDirectory(directory, "public");
     const write = (name: string, text: string, isSecret = false) => {
       replaceFileUnsynced(
         host.disk,
@@ -157,7 +157,7 @@ function writeCluster(
   directory: string,
   write: (name: string, text: string, isSecret: boolean) => void,
 ): void {
-  host.disk.makeDirectory(`${directory}/cluster`);
+  host.disk.makeDirectory(`${directory}/cluster`, "public");
   const passwords = FIRST_USERS.map((
     user,
   ) => [`${user}.password`, encodeHex(host.randomBytes(PASSWORD_BYTES))]);

@@ -149,7 +149,6 @@ super.users=${
   }
 audit.topic.enable=true
 security.strict=true
-sasl.oauthbearer.allow.unverified.issuer=false
 `;
 }
 

@@ -265,7 +265,6 @@ const MISTAKES: readonly (readonly [RegExp, ...string[]])[] = [
     /expected.issuer.*issuer=false/,
     ...OAUTH,
     "security.strict=false",
-    "sasl.oauthbearer.allow.unverified.issuer=false",
   ],
 ];
 

@@ -23,11 +23,13 @@ import { HttpUsers } from "../../core/broker/auth/http_users.ts";
 import { builtPage } from "../../core/platform/host/deno/page.ts";
 import { startHttpServer } from "../../core/platform/http/http_server.ts";
 import { serve } from "../../core/tools/servers/run_server.ts";
+import { encodeHex } from "../../core/platform/base/bytes.ts";
+import { Secret } from "../../core/platform/config/secret.ts";
 
 export default command({
   details: `
-    Listens on 127.0.0.1 only. It has no login: every user of this machine can use it with the
-    credentials that you give here.`,
+    Listens on 127.0.0.1 only, and prints a URL with a token on standard output. A client with that
+    token acts with the credentials that you give here. Each start has a new token.`,
   args: [],
   flags: {
     port: {
@@ -69,6 +71,7 @@ export default command({
     }
     // Reports a wrong address or password here rather than in the browser.
     await withAdmin(context, flags, (admin) => admin.describeCluster());
+    const token = encodeHex(host.randomBytes(32));
     const routes = new ConsoleRoutes({
       clock: host.clock,
       brokerId: null,
@@ -81,6 +84,7 @@ export default command({
       }),
       waysIn: () => [],
       connection: {
+        token: new Secret(token),
         settings: [...config].filter(([key]) => isClientKey(key)).map((
           [key, text],
         ) => `${key}=${text}`),
@@ -99,17 +103,22 @@ export default command({
     });
     const address = { host: "127.0.0.1", port: flags.port };
     const isStrict = isStrictEnvironment((name) => process.env(name));
-    checkPort("console", { ...address, authentication: "none" }, isStrict);
+    checkPort("console", { ...address, authentication: "cleartext" }, isStrict);
     const server = await startHttpServer(
       host,
       address,
-      (request) => routes.respond(request, false),
+      (request) => routes.respond(request, true),
       {
         onFault: (error) => note(stackOf(error), ERROR),
       },
     );
+    const url = `http://${address.host}:${address.port}`;
+    // A browser sends no fragment. The ready line goes to the log, so it has no token.
+    await context.out.line(`${url}/#token=${token}`);
+    await context.out.flush();
     await serve(context, null, {
-      readyLine: `console on http://${address.host}:${address.port}`,
+      readyLine:
+        `console on ${url}; open the URL with the token, from standard output`,
       failed: new Promise(() => {}),
     });
     server.close();

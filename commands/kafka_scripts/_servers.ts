@@ -42,7 +42,7 @@ export async function runServer(
   const path = `${runDirectory(context)}/${kind}-${own.id}`;
   let lock: { release(): void } | null = null;
   try {
-    disk.makeDirectory(runDirectory(context));
+    disk.makeDirectory(runDirectory(context), "public");
     writeFileUnsynced(disk, `${path}.json`, encodeUtf8(JSON.stringify(labels)));
     lock = disk.lock(path);
   } catch (error) {
@@ -66,7 +66,7 @@ export function startDaemon(
   directory = context.process.env("LOG_DIR"),
 ): { readonly pid: number; readonly path: string } {
   directory ||= runDirectory(context);
-  context.host.disk.makeDirectory(directory);
+  context.host.disk.makeDirectory(directory, "public");
   const path = `${directory}/${outputName}`;
   prepareDaemonOutput(context, path);
   return { pid: context.process.startDaemon(words, path), path };

@@ -33,8 +33,9 @@ import { sendMetrics } from "../../core/platform/monitor/prometheus.ts";
 
 export default command({
   details: `
-    Stores schemas in the topic _schemas of any Kafka cluster. If it connects with SASL, clients
-    authenticate as users of the cluster, and changes require the cluster's ACLs.`,
+    Stores schemas in the topic _schemas of any Kafka cluster. If it connects with SCRAM or PLAIN, clients
+    authenticate as users of the cluster, and changes require the cluster's ACLs. With other
+    credentials, it needs --anonymous.`,
   args: [],
   flags: {
     listen: {

@@ -40,6 +40,7 @@ import {
 import { functionFlags, hashFunctions, loadFunctions } from "./_functions.ts";
 import { WARN } from "../../core/platform/logging/logger.ts";
 import { withLog } from "../../core/tools/servers/server_monitoring.ts";
+import { registryUrls } from "../../core/tools/connection/registry_urls.ts";
 
 const DEFAULT_PORT = 8088;
 
@@ -96,8 +97,8 @@ type Flags = FlagValues<typeof FLAGS>;
 export default command({
   details: `
     Serves the ksqlDB REST API and works with ksqlDB clients. Streams, tables and queries are stored
-    in the cluster, so a restarted server resumes them. If the server authenticates to the cluster,
-    its clients must too, and their own ACLs apply.`,
+    in the cluster, so a restarted server resumes them. If the server authenticates with SCRAM or PLAIN,
+    its clients must too, and their own ACLs apply. With other credentials, it needs --anonymous.`,
   args: [],
   flags: FLAGS,
   permissions: {
@@ -129,7 +130,16 @@ export default command({
       ["isolation.level", "read_committed"],
       ...await clientConfig(context, flags),
     ]);
-    const logins = loginsOf(context, config, flags);
+    const logins = loginsOf(
+      context,
+      config,
+      flags,
+      registryUrls(
+        flags["schema-registry"] ??
+          (context.process.env("KQ_SCHEMA_REGISTRY") || undefined),
+        config,
+      ),
+    );
     const warning = checkPort("SQL server", {
       ...address,
       authentication: logins === null

@@ -63,6 +63,14 @@ export class LoneBroker {
     this.#running = null;
   }
 
+  /** Starts `kq console` for this broker. */
+  startConsole(): RunningKq {
+    return new RunningKq(
+      ["console", `--port=${freePorts()}`, "-b", `127.0.0.1:${this.#port}`],
+      this.executable,
+    );
+  }
+
   async whileFrozen(use: () => Promise<void>): Promise<void> {
     this.#running!.signal("SIGSTOP");
     await use().finally(() => this.#running!.signal("SIGCONT"));

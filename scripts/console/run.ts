@@ -14,6 +14,22 @@ const CODE_BYTES_MAX = 80_000;
 
 const [kq, pictures] = Deno.args;
 
+async function token(tab: Tab, broker: LoneBroker): Promise<void> {
+  const running = broker.startConsole();
+  try {
+    const [url, site] = await running.until(/(\S+)#token=\w{64}/);
+    await tab.page.goto(site);
+    await tab.page.getByText("This console needs its token").waitFor();
+    await tab.page.goto(url);
+    await tab.page.getByText("read-only").waitFor();
+    equal(tab.page.url(), `${site}#/`);
+    await tab.page.reload();
+    await tab.page.getByText("read-only").waitFor();
+  } finally {
+    await running.stop();
+  }
+}
+
 async function step(
   name: string,
   tab: Tab,
@@ -91,6 +107,9 @@ await tab.page.close();
 const lone = new LoneBroker(kq, `${folder}/lone`);
 ending.defer(() => lone.stop());
 await lone.start();
+const visiting = await Tab.open(browser, pictures);
+await step("token", visiting, () => token(visiting, lone));
+await visiting.page.close();
 const watching = await Tab.open(browser, pictures);
 for (const each of OUTAGE_STEPS) {
   await step(each.name, watching, () => each(watching, lone));

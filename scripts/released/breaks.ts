@@ -23,4 +23,6 @@ export const BREAKS: readonly Break[] = [
   ["a call of `GET /config/SUBJECT`", "data: GET /config/extra is gone"],
   ["with `group.id` in a client file", /^program client_files: echo group\.id=(cron|steps|queue|app|dump) /],
   ["It starts at the oldest job", /^program manual_0\.9\.9: queues\.md: kq (topic create dlq\.emails|config set group mailers errors)/],
+  ["OAuth with an audience but no issuer", /^interface: .*sasl.oauthbearer.allow.unverified.issuer/, "program brokers: strict OAuth without an issuer: broker"],
+  ["several brokers without `default.replication.factor`", "program manual_0.10.0: questions.md: kq topic create shop.", "program manual_0.9.9: operations.md: kq topic create prices"],
 ];

@@ -349,9 +349,15 @@ Deno.test("a token authenticates its owner for as long as it is valid", async ()
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const keys = [{ ...publicKey.export({ format: "jwk" }), kid: "a" }];
   const sim = simHost(8);
-  const tokenFor = (seconds: number) => {
+  const tokenFor = (seconds: number, iss = "ours") => {
     const nowS = sim.host.clock.wallMs() / 1000;
-    const claims = { sub: "zoe", aud: "kafka", iat: nowS, exp: nowS + seconds };
+    const claims = {
+      sub: "zoe",
+      aud: "kafka",
+      iss,
+      iat: nowS,
+      exp: nowS + seconds,
+    };
     const signed = [{ alg: "EdDSA", kid: "a" }, claims]
       .map((part) => encodeBase64Url(encodeUtf8(JSON.stringify(part))))
       .join(".");
@@ -370,6 +376,7 @@ Deno.test("a token authenticates its owner for as long as it is valid", async ()
       "sasl.enabled.mechanisms": "OAUTHBEARER",
       "sasl.oauthbearer.jwks.endpoint.url": "file:///jwks.json",
       "sasl.oauthbearer.expected.audience": "kafka",
+      "sasl.oauthbearer.expected.issuer": "ours",
     });
     const client = await broker.connect(1);
     const response = await inSmallSteps(
@@ -390,7 +397,8 @@ Deno.test("a token authenticates its owner for as long as it is valid", async ()
     equal(rejection.errorCode, 58);
     equal(rejection.errorMessage, '{"status":"invalid_token"}');
     match(broker.lines.join(), /token of "zoe" has expired/);
-    match(broker.lines.join(), /CLIENTS accepts tokens of any issuer/);
+    const foreign = new BearerClient(tokenFor(60, "another tenant"));
+    equal((await logIn(await broker.connect(1), foreign)).errorCode, 58);
     await broker.stop();
   });
 });
@@ -434,6 +442,14 @@ Deno.test("a listener with unusable SASL settings stops the start, and the error
         "sasl.oauthbearer.jwks.endpoint.url": "file:///jwks.json",
       },
       /any token signed with the same keys would be accepted/,
+    ],
+    [
+      {
+        "sasl.enabled.mechanisms": "OAUTHBEARER",
+        "sasl.oauthbearer.jwks.endpoint.url": "file:///jwks.json",
+        "sasl.oauthbearer.expected.audience": "kafka",
+      },
+      /expected.issuer: expected the iss claim/,
     ],
     [
       { "sasl.enabled.mechanisms": "PLAINN" },

@@ -35,7 +35,8 @@ export class JournalFile {
 
   private constructor(disk: Disk, path: string) {
     this.#disk = disk;
-    this.#file = disk.open(path, "create");
+    // It holds records, and an existing log directory may be open to other users.
+    this.#file = disk.open(path, "secret");
   }
 
   /** Creates a file without rounds. Its name is not durable yet. @throws {HostError} */

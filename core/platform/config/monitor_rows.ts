@@ -94,7 +94,8 @@ export const coordinatorRowsMonitor = {
   "metricsProvider.httpHost": {
     type: "string",
     default: "0.0.0.0",
-    doc: "Address that the metrics provider listens on.",
+    doc:
+      "Address that the metrics provider listens on. Without a zoo.cfg, the default is 127.0.0.1.",
   },
   "metricsProvider.httpPort": {
     type: "int",

@@ -79,6 +79,7 @@ export function readWhole(disk: Disk, path: string): Uint8Array | null {
 export async function makeDirectoryDurably(
   disk: Disk,
   path: string,
+  access?: "public",
 ): Promise<void> {
   const made: string[] = [];
   for (
@@ -86,7 +87,7 @@ export async function makeDirectoryDurably(
     missing !== folderOf(missing) && disk.stat(missing) === null;
     missing = folderOf(missing)
   ) made.push(missing);
-  disk.makeDirectory(path);
+  disk.makeDirectory(path, access);
   for (const each of made.reverse()) await disk.syncDirectory(folderOf(each));
 }
 

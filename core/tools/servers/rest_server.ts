@@ -24,6 +24,34 @@ export const userMechanismFlags = {
   },
 } as const;
 
+/** The client settings that hold a private key for mTLS. */
+const PRIVATE_KEYS = [
+  "ssl.keystore.location",
+  "ssl.keystore.key",
+  "ssl.key.location",
+  "ssl.key.pem",
+];
+
+/** The server's credentials that its clients cannot log in with; `null` if it has none. */
+function unsharedCredentials(
+  config: ReadonlyMap<string, string>,
+  registries: readonly URL[] | null,
+): string | null {
+  if (
+    /^SSL$/i.test(config.get("security.protocol")?.trim() ?? "") &&
+    PRIVATE_KEYS.some((key) => config.get(key))
+  ) return "client certificate";
+  return registries?.some(({ username }) => username !== "")
+    ? "schema registry password"
+    : null;
+}
+
+/**
+ * How the server's clients log in; `null` if they need not.
+ *
+ * @param registries The schema registry that the server uses for its clients, if any.
+ * @throws {UsageError} If clients would get the server's credentials without a login or `--anonymous`.
+ */
 export function loginsOf(
   context: CommandContext,
   config: ReadonlyMap<string, string>,
@@ -32,8 +60,18 @@ export function loginsOf(
     readonly timeout: number | undefined;
     readonly "user-mechanism"?: string;
   },
+  registries: readonly URL[] | null = null,
 ): Logins | null {
   if (anonymous || !/^SASL_/i.test(config.get("security.protocol") ?? "")) {
+    const credentials = anonymous
+      ? null
+      : unsharedCredentials(config, registries);
+    if (credentials !== null) {
+      throw new UsageError(
+        `every client of this server could use its ${credentials} without a login: ` +
+          "connect to the cluster with SCRAM or PLAIN, so that clients log in, or allow it with --anonymous",
+      );
+    }
     if (userMechanism === undefined) return null;
     throw new UsageError(
       "--user-mechanism needs a SASL connection to the cluster, and cannot be used with --anonymous",

@@ -90,7 +90,7 @@ function inLogDirectory(
       disk.stat(`${home}/config`) !== null;
     const directory = own.env("LOG_DIR") || (isInstallation && `${home}/logs`);
     if (!directory) return;
-    disk.makeDirectory(directory);
+    disk.makeDirectory(directory, "public");
     write(directory);
   } catch (error) {
     if (!(error instanceof HostError)) throw error;

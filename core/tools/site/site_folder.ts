@@ -111,7 +111,7 @@ export class SiteFolder {
   ): Promise<void> {
     const { disk } = this.context.host;
     const path = `${this.path}/${name}`;
-    await makeDirectoryDurably(disk, folderOf(path));
+    await makeDirectoryDurably(disk, folderOf(path), "public");
     await replaceFile(
       disk,
       path,

@@ -175,7 +175,7 @@ function fileSink(
   const temporary = `${folder}/.kq-${
     Math.floor(random() * 2 ** 32).toString(16)
   }.tmp`;
-  disk.makeDirectory(folder);
+  disk.makeDirectory(folder, "public");
   let file: ReturnType<typeof disk.open> | null = null;
   return {
     write(bytes) {

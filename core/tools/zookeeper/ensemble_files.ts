@@ -122,7 +122,7 @@ function writeConfig(
   id: number,
   lines: readonly string[],
 ): void {
-  disk.makeDirectory(`${directory}/${id}`);
+  disk.makeDirectory(`${directory}/${id}`, "public");
   const file = disk.open(configPath(directory, id), "secret");
   try {
     file.truncate(0);

@@ -172,6 +172,7 @@ export class LoginSite {
       "sasl.enabled.mechanisms": Object.keys(MODULES).join(),
       "sasl.oauthbearer.jwks.endpoint.url": this.issuerUrl,
       "sasl.oauthbearer.expected.audience": "kafka",
+      "sasl.oauthbearer.expected.issuer": "logins",
       "ssl.client.auth": "required",
       "ssl.principal.mapping.rules": "RULE:CN=(.*)/$1/",
       "ssl.keystore.type": "PEM",
@@ -198,6 +199,7 @@ function signedToken(sub: string, key: KeyObject): string {
   const text = [{ alg: "RS256", kid: "1" }, {
     sub,
     aud: "kafka",
+    iss: "logins",
     iat,
     exp: iat + 3600,
   }]

@@ -47,7 +47,6 @@ const DIFFERING: Readonly<Record<string, readonly string[]>> = {
   [KAFKA_4]: [
     "broker config.providers",
     "broker group.coordinator.rebalance.protocols",
-    "broker sasl.oauthbearer.allow.unverified.issuer",
     "broker sasl.oauthbearer.expected.audience",
     "broker sasl.oauthbearer.jwt.validator.class",
   ],

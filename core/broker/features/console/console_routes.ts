@@ -5,7 +5,7 @@
 //   POST   /api/session     logs in; DELETE logs out
 //   POST   /api/run         runs a command, and streams its output
 
-import { decodeBase64 } from "../../../platform/base/bytes.ts";
+import { decodeBase64, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { type Logger } from "../../../platform/logging/logger.ts";
 import {
   type Clock,
@@ -40,6 +40,8 @@ import {
 } from "./way_in.ts";
 import { logAudit } from "../../../platform/logging/audit.ts";
 import { hostOf } from "../../../platform/base/peer_host.ts";
+import { isSameSecret } from "../../../platform/base/hash.ts";
+import type { Secret } from "../../../platform/config/secret.ts";
 
 /** What the console needs of the program that it is part of. */
 export interface ConsoleProgram {
@@ -52,6 +54,8 @@ export interface ConsoleOptions extends ConsoleProgram {
   readonly brokerId: number | null;
   /** In `kq console`: the connection of all visitors, as client settings and as flags. */
   readonly connection?: {
+    /** Every request to the API must have it. */
+    readonly token: Secret;
     readonly settings: readonly string[];
     readonly flags: CallFlags;
     readonly registryUrl?: string;
@@ -87,6 +91,8 @@ export class ConsoleRoutes {
     try {
       const methods = CONSOLE_API.get(request.path);
       if (methods !== undefined) {
+        const { connection } = this.#options;
+        if (connection !== undefined) requireToken(request, connection.token);
         expectMethod(request, ...methods);
         return await (request.path === "/api/run"
           ? this.#run(request, needsLogin)
@@ -187,6 +193,19 @@ export class ConsoleRoutes {
       jobOf: (call: Call) => jobOf(call, way, user),
     };
   }
+}
+
+/** @throws {HttpStatusError} Unless the request has the token of `kq console`. The page sends it as its session. */
+function requireToken({ headers }: HttpRequest, token: Secret): void {
+  const [, given = ""] =
+    /^(?:bearer|session) +(\S+)$/i.exec(headers.get("authorization") ?? "") ??
+      [];
+  if (isSameSecret(encodeUtf8(given), encodeUtf8(token.reveal()))) return;
+  throw new HttpStatusError(
+    401,
+    "This console needs its token: open the URL that kq console printed at its start.",
+    { "WWW-Authenticate": 'Bearer realm="kq"' },
+  );
 }
 
 function pageFile(page: Page, request: HttpRequest): HttpReply {

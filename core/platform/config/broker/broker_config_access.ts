@@ -107,7 +107,7 @@ export const brokerRowsAccess = {
   },
   "sasl.oauthbearer.allow.unverified.issuer": {
     type: "boolean",
-    default: true,
+    default: false,
     importance: "medium",
     doc:
       "Whether a listener may accept signed tokens without sasl.oauthbearer.expected.issuer, with a warning.",

@@ -90,7 +90,8 @@ export const coordinatorRowsUsed = {
     type: "string",
     default: null,
     importance: "medium",
-    doc: "Address to listen on for clients; if unset, all interfaces.",
+    doc:
+      "Address to listen on for clients; if unset, all interfaces with a zoo.cfg, and 127.0.0.1 without.",
   },
   "cnxTimeout": {
     type: "int",

@@ -33,6 +33,7 @@ import {
 import { isAbsolutePath, resolvePath } from "../paths.ts";
 import { isWindows } from "./system.ts";
 import { warnIfUnprotected } from "./windows_secrets.ts";
+import { PRIVATE_DIRECTORY } from "../private_directory.ts";
 
 /** On Linux this file has a random id that lasts until the next boot; other systems lack it. */
 const BOOT_ID_PATH = "/proc/sys/kernel/random/boot_id";
@@ -312,12 +313,11 @@ export class DenoDisk implements Disk {
     });
   }
 
-  makeDirectory(path: string): void {
-    attempt(
-      "create the directory",
-      path,
-      () => Deno.mkdirSync(path, { recursive: true }),
-    );
+  makeDirectory(path: string, access?: "public"): void {
+    const options = access === "public"
+      ? { recursive: true }
+      : PRIVATE_DIRECTORY;
+    attempt("create the directory", path, () => Deno.mkdirSync(path, options));
   }
 
   async syncDirectory(path: string): Promise<void> {

@@ -15,6 +15,7 @@ import type {
 } from "../database.ts";
 import { HostError } from "../host.ts";
 import { sqliteErrorKind } from "./sqlite_errors.ts";
+import { PRIVATE_DIRECTORY } from "../private_directory.ts";
 
 type Sqlite = typeof import("node:sqlite");
 
@@ -36,7 +37,7 @@ export function nodeDatabases(): Databases | null {
   return {
     open(path) {
       return guarded(path, () => {
-        files.mkdirSync(dirname(path), { recursive: true });
+        files.mkdirSync(dirname(path), PRIVATE_DIRECTORY);
         return new SqliteDatabase(path, new sqlite.DatabaseSync(path));
       });
     },

@@ -15,7 +15,7 @@ export function issuerWarning(
   config: BrokerConfig,
   listener: string,
 ): string | null {
-  return config[ISSUER] !== null ||
+  return config[ISSUER] !== null || !config[ALLOW] ||
       !config["sasl.oauthbearer.jwks.endpoint.url"]
     ? null
     : `listener ${listener} accepts tokens of any issuer with the same signing keys, such as another tenant; ` +
@@ -26,8 +26,8 @@ export function issuerWarning(
 export function requireIssuer(config: BrokerConfig, listener: string): void {
   if (config[ISSUER] !== null || config[ALLOW]) return;
   throw new ConfigError(
-    `${ISSUER}: expected the iss claim of the tokens for listener ${listener}, because ${ALLOW}=false, ` +
-      "got none: any issuer with the same signing keys would be accepted",
+    `${ISSUER}: expected the iss claim of the tokens for listener ${listener}, got none: ` +
+      `any issuer with the same signing keys would be accepted, which ${ALLOW}=false forbids`,
     { key: ISSUER },
   );
 }
