@@ -63,7 +63,11 @@ Deno.test("consume accepts every form of start and end offset", () =>
           timestamp: 1000 + i * 1000,
         }),
     );
-    await printed(broker, ["produce", "t", "-i", "ndjson"], lines.join("\n"));
+    await printed(
+      broker,
+      ["produce", "t", "-i", "ndjson", "--yes"],
+      lines.join("\n"),
+    );
     const cases: [flags: string[], values: string][] = [
       [["--until-end"], "0123456789"],
       [["-s", "earliest", "-n", "2"], "01"],
@@ -148,7 +152,7 @@ Deno.test("ndjson copies records exactly", () =>
     ].map((record) => JSON.stringify(record)).join("\n");
     await printed(
       broker,
-      ["produce", "a", "-i", "ndjson", "-z", "zstd"],
+      ["produce", "a", "-i", "ndjson", "-z", "zstd", "--yes"],
       lines,
     );
     const first = await printed(broker, [
@@ -158,7 +162,7 @@ Deno.test("ndjson copies records exactly", () =>
       "-o",
       "ndjson",
     ]);
-    await printed(broker, ["produce", "b", "-i", "ndjson"], first);
+    await printed(broker, ["produce", "b", "-i", "ndjson", "--yes"], first);
     const second = await printed(broker, [
       "consume",
       "b",
@@ -369,6 +373,7 @@ Deno.test("topics are altered, configured, purged and deleted", () =>
       "topic",
       "alter",
       "t",
+      "--yes",
       "-p",
       "3",
       "-c",

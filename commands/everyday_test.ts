@@ -205,7 +205,6 @@ test("a terminal asks before a retention time that lacks its unit", async (clust
   equal(await declining("topic alter t -c segment.ms=1d,retention.ms=30"), 3);
   doesNotMatch(await cluster.kq("config get topic t"), /retention/);
   equal(await declining("config set topic t retention.ms=7ms --yes"), 0);
-  await cluster.kq("config set topic t retention.ms=7");
 });
 
 test("no hint is destructive, or changes the unit", async (cluster) => {
@@ -348,6 +347,8 @@ test("a prompt can confirm the purge of a compacted topic, and --yes alone canno
 test("adding partitions warns only for a compacted topic", async (cluster) => {
   await cluster.kq("topic create plain -p 1");
   await cluster.kq("topic create t -p 1 -c cleanup.policy=compact");
+  await cluster.kq("produce t --key k", "v\n");
+  await cluster.kq("produce plain --key k", "v\n");
   const stdin = "topics: [{name: t, partitions: 3}]";
   for (
     const line of [

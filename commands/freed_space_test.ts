@@ -106,7 +106,7 @@ async function check(
     Math.max(...BROKER_IDS.map((id) => sumOf(id, "logStartOffset")));
   const startBefore = deletedCount();
   const sizes = BROKER_IDS.map((id) => sumOf(id, "sizeBytes"));
-  await cluster.kq(line);
+  await cluster.kq(`${line.replace(" --yes", "")} --yes`);
   let addedBytes = 0;
   if (isLive) {
     await cluster.kq("produce t -p 0", "new\n");

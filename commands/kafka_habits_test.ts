@@ -106,7 +106,7 @@ Deno.test("command lines of Kafka's tools work if they are unambiguous", async (
       "x\n",
     );
     await kq(
-      "config set --entity-type topics --entity-name a --add-config segment.ms=6000,cleanup.policy=[compact,delete]",
+      "config set --entity-type topics --entity-name a --add-config segment.ms=6000,cleanup.policy=[compact,delete] --yes",
     );
     equal(
       await kq("config get topic a segment.ms cleanup.policy -o csv").then((

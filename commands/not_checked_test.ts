@@ -90,6 +90,8 @@ const NOT_NEEDED: Readonly<Record<string, RegExp>> = {
     /(idle-groups|offset-retention|unread-records): DescribeGroupProgress|stalled-groups: DescribeGroupProgress is too old/,
   "the preview gives an upper bound or an estimate in any case":
     /topic (delete|purge|alter) .*: Fetch is|retention.ms=1 .*: DescribeLogDirs is too old on one/,
+  "the topic then counts as having records":
+    /topic alter orders -p 4 .*: ListOffsets is/,
   "that broker gets no replica":
     /reassign execute .*: DescribeLogDirs is too old on one/,
   "the brokers' defaults are assumed for the disk reserve and the trash":

@@ -86,12 +86,14 @@ test("every way to shorten the retention shows its cost, and a terminal asks", a
   }
   await check("config unset broker default log.retention.ms");
   await check("config set broker 1 log.retention.ms=1d");
-  await cluster.kq("config set topic t cleanup.policy=compact retention.ms=1d");
+  await cluster.kq(
+    "config set topic t cleanup.policy=compact retention.ms=1d --yes",
+  );
   await check("config unset topic t cleanup.policy");
   equal(await countAfter(cluster, 1000), 10);
 });
 
-test("a script is warned but never stopped, even if the cost is unknown", async (cluster) => {
+test("a script needs --yes also if the cost is unknown", async (cluster) => {
   await cluster.kq("acl add tenant alter-configs --topic t");
   await cluster.kill([3, 5]);
   match(
@@ -104,9 +106,12 @@ test("a script is warned but never stopped, even if the cost is unknown", async 
       "topic alter t -c retention.ms=1d",
     ]
   ) {
-    const { exitCode, stderr } = await cluster.attempt(line, {
-      user: "tenant",
-    });
+    const options = { user: "tenant" } as const;
+    equal((await cluster.attempt(line, options)).exitCode, 2);
+    const { exitCode, stderr } = await cluster.attempt(
+      `${line} --yes`,
+      options,
+    );
     equal(exitCode, 0, stderr);
     match(stderr, /could not check whether this change deletes records/);
   }
@@ -122,11 +127,11 @@ const DELAY =
 
 test("log.retention.change.delay.ms leaves time for an undo", async (cluster) => {
   await cluster.kq(DELAY);
-  await cluster.kq("config set topic t retention.ms=1d");
+  await cluster.kq("config set topic t retention.ms=1d --yes");
   equal(await countAfter(cluster, 35_000), 10);
   await cluster.kq("config set topic t retention.ms=30d");
   equal(await countAfter(cluster, 10_000), 10);
-  await cluster.kq("config unset topic t retention.ms");
+  await cluster.kq("config unset topic t retention.ms --yes");
   equal(await countAfter(cluster, 30_000), 10);
   await cluster.kq("config set topic t max.message.bytes=2MB");
   equal(await countAfter(cluster, 12_000), 0);
@@ -135,7 +140,7 @@ test("log.retention.change.delay.ms leaves time for an undo", async (cluster) =>
 test("the delay covers the start of compaction, and ends on a nearly full disk", async (cluster) => {
   await cluster.kq(DELAY);
   await cluster.kq("produce t -p 0 --key other", "starts a segment\n");
-  await cluster.kq("config set topic t cleanup.policy=compact");
+  await cluster.kq("config set topic t cleanup.policy=compact --yes");
   equal(await countAfter(cluster, 20_000), 11);
   cluster.brokers.broker(1).broker.partitions.get("t", 0).log!.freeSpace!
     .noteFull();
@@ -149,7 +154,7 @@ test("the cost equals what is then deleted, despite compaction and transaction m
     "config unset topic @ cleanup.policy",
     "config set topic @ cleanup.policy=delete retention.ms=1s",
     "topic alter @ -c cleanup.policy=delete -c retention.ms=1s -p 2",
-    `topic purge @ --before ${10 + random.below(20)} --compacted --yes`,
+    `topic purge @ --before ${10 + random.below(20)} --compacted`,
   ];
   for (const [index, change] of changes.entries()) {
     const topic = `gaps${index}`;
@@ -173,9 +178,9 @@ test("the cost equals what is then deleted, despite compaction and transaction m
     const before = await count();
     const line = change.replace("@", topic);
     const { stderr } = await cluster.attempt(
-      `${line.replace(" --yes", "")} --dry-run`,
+      `${line} --dry-run`,
     );
-    await cluster.kq(line);
+    await cluster.kq(`${line} --yes`);
     await cluster.sleep(2000);
     equal(
       Number(/(\d+) record/.exec(stderr)?.[1] ?? 0),

@@ -198,7 +198,7 @@ Deno.test("retention.bytes limits disk usage, and a changed value applies soon",
       const [earliest, latest] = await ends(broker);
       equal(latest, 300);
       ok(logBytes() >= 20_000 && earliest > 200, `${logBytes()}, ${earliest}`);
-      await kq(broker, "topic alter t -c retention.bytes=5000");
+      await kq(broker, "topic alter t -c retention.bytes=5000 --yes");
       await until(
         "at most 7,000 bytes are left",
         () => Promise.resolve(logBytes() <= 7000),

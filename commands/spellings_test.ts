@@ -197,6 +197,15 @@ const ERRORS: readonly (readonly [line: string, fix: RegExp])[] = [
   ["acl add a read --deny-host h --topic t", /needs --deny-principal/],
   [`acl add ${ACL} --allow-principal User:b`, /once for each/],
   [`acl add ${ACL} --producer --group g`, /only --topic/],
+  [
+    `acl --add ${ACL} --operation Alter --cluster --resource-pattern-type prefixed`,
+    /omit --cluster/,
+  ],
+  [
+    "acl --add --principal User:a --operation Read --topic t",
+    /use --allow-principal/,
+  ],
+  [`acl --add ${ACL} --operation Read --group g\t`, /remove the spaces/],
   [`acl remove ${ACL}`, /add --operation All/],
   [`acl remove ${ACL} --operation Read --force`, /use --yes/],
   ["acl create --allow-principal a,b --topic t", /once for each name/],

@@ -151,8 +151,8 @@ Deno.test("a copy and a mirror compare the registries that the client settings n
         ],
         [8081, 8081, "--dry-run --require-checks", 0, /^dry run: would create/],
         [8081, 8083, "--dry-run", 0, /could not check the schemas: .* 401/],
-        // A script that worked with an earlier release continues.
-        [8081, 8082, "-o json", 0, different],
+        [8081, 8082, "-o json", 2, different],
+        [8081, 8082, "--yes", 0, different],
       ] as const
     ) {
       const { exitCode, stderr } = await copy(from, to, flags);

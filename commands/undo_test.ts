@@ -82,7 +82,7 @@ Deno.test("an undo file checks the cluster, holds no secret, and is never replac
     doesNotMatch(script, /password/);
     match(
       script,
-      /set -e\n[^]*--expect-id[^]*config unset "\$@" 'topic' 't' 'segment.ms'/,
+      /set -e\n[^]*--expect-id[^]*config unset "\$@" \$yes topic t segment.ms/,
     );
     equal(
       (await cluster.attempt("cluster info --expect-id other")).exitCode,

@@ -27,7 +27,7 @@ import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { checkStaysClosed } from "../../core/tools/access/access_settings.ts";
+import { openedResourceHarms } from "../../core/tools/access/access_settings.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import {
@@ -62,14 +62,18 @@ export default command({
     force: {
       kind: "switch",
       doc:
-        "Remove the last ACL of a resource even if that opens it to everyone",
+        "Remove the last ACL of a resource even if that may open it to everyone",
     },
     ...dryRunFlags,
     ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
-  permissions: { needs: "Alter Cluster" },
+  permissions: {
+    needs: "Alter Cluster",
+    note:
+      "for a resource's last ACL, also DescribeConfigs on the cluster, or --force",
+  },
   examples: [
     "kq acl remove alice write --topic orders --yes",
     "kq acl remove alice --topic orders",
@@ -110,7 +114,12 @@ export default command({
       }
       const found = matches.flat();
       if (found.length === 0) context.note("No matching ACL");
-      else if (!flags.force) await checkStaysClosed(context, admin, found);
+      const harms = flags.force
+        ? []
+        : await openedResourceHarms(context, admin, {
+          removed: found,
+          isDryRun: flags["dry-run"],
+        });
       if (flags["dry-run"]) await requireAlterCluster(admin);
       const question = found.length === 1
         ? `Remove the ACL "${ruleText(found[0])}"?`
@@ -122,6 +131,7 @@ export default command({
               undoOf(aclSubject(entry), aclUndo("add", entry))
             ),
           ),
+        harms: { found: harms, flag: "force" },
         confirm: async () => {
           if (found.length > 0) {
             await requireConfirmation(context, flags.yes, question);

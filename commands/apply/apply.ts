@@ -15,6 +15,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
+import type { Harm } from "../../core/tools/cli/harm.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
@@ -22,16 +23,13 @@ import { bootstrapUpdater } from "../../core/tools/site/bootstrap_users.ts";
 import { parseDefinitions } from "../../core/tools/apply/definition.ts";
 import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
-import { checkStaysClosed } from "../../core/tools/access/access_settings.ts";
+import { openedResourceHarms } from "../../core/tools/access/access_settings.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { nodeUserError } from "../../core/tools/access/node_user.ts";
 import { nodeUserOf } from "../../core/tools/health/voters.ts";
 import type { Change } from "../../core/tools/apply/plan.ts";
-import { warnOfMovedKeys } from "../../core/tools/topics/added_partitions.ts";
-import {
-  confirmRetention,
-  warnOfRetention,
-} from "../../core/tools/configs/retention_cost.ts";
+import { movedKeyHarms } from "../../core/tools/topics/added_partitions.ts";
+import { retentionHarms } from "../../core/tools/configs/retention_cost.ts";
 import {
   type ConfigChanges,
   ConfigResourceType,
@@ -77,11 +75,16 @@ export default command({
       kind: "switch",
       doc: "Set the passwords of existing users too",
     },
-    yes: { kind: "switch", short: "y", doc: "Do not ask before deleting" },
+    yes: {
+      kind: "switch",
+      short: "y",
+      doc:
+        "Confirm what --prune deletes; without --prune, continue even if a change deletes records or misplaces keys",
+    },
     force: {
       kind: "switch",
       doc:
-        "Prune even the nodes' user, or an ACL whose removal opens a resource to everyone",
+        "With --prune, continue even if the plan deletes the nodes' user, opens a resource to everyone, or has a change that deletes records or misplaces keys",
     },
     ...throttleFlag(
       "For a new replication factor: the replication throttle per broker, such as 30MB/s",
@@ -171,15 +174,17 @@ export default command({
         return note("no changes");
       }
       checkKeepsOwnUser(changes, config);
+      const found: Harm[] = [];
       if (!flags.force) {
         await checkNodeUser(context, admin, changes, updatePasswords);
         const acls = (type: "createAcl" | "deleteAcl") =>
           changes.flatMap(({ step }) => step.type === type ? [step.entry] : []);
-        await checkStaysClosed(
-          context,
-          admin,
-          acls("deleteAcl"),
-          acls("createAcl"),
+        found.push(
+          ...await openedResourceHarms(context, admin, {
+            removed: acls("deleteAcl"),
+            added: acls("createAcl"),
+            isDryRun: flags["dry-run"],
+          }),
         );
       }
 
@@ -187,20 +192,19 @@ export default command({
         changes.filter(({ step }) => step.type === type).map(({ name }) =>
           name
         );
-      await warnOfMovedKeys(context, admin, topicsOf("addPartitions"));
+      found.push(
+        ...await movedKeyHarms(context, admin, topicsOf("addPartitions")),
+      );
       const deleted = topicsOf("deleteTopic");
       await noteTopicDeletions(context, flags, admin, deleted);
       const factors = new FactorChanges(context, admin, bytesPerSecond);
       const execution = new Execution(context, admin, changes, factors);
       if (!flags["dry-run"]) await execution.validate();
       else if (!flags["plan-only"]) await execution.askCluster();
-      const deletesRecords = await warnOfRetention(
-        context,
-        admin,
-        topicConfigChanges(changes),
+      found.push(
+        ...await retentionHarms(context, admin, topicConfigChanges(changes)),
       );
       if (flags["plan-only"]) return ExitCode.DRIFT;
-      const { yes } = flags;
       await runChange(context, admin, flags, {
         // That new topics stay is worth a warning only if the user relies on an undo file.
         undo: async () =>
@@ -214,14 +218,15 @@ export default command({
             await factors.undo(flags.throttle),
           ]),
         isCompound: changes.length > 1,
-        confirm: () =>
-          changes.some(({ prunes }) => prunes)
-            ? requireConfirmation(
-              context,
-              yes,
-              "The plan deletes from the cluster. Apply it?",
-            )
-            : confirmRetention(context, { yes, deletesRecords }),
+        harms: { found, flag: flags.prune ? "force" : "yes" },
+        confirm: async () => {
+          if (!changes.some(({ prunes }) => prunes)) return;
+          await requireConfirmation(
+            context,
+            flags.yes,
+            "The plan deletes from the cluster. Apply it?",
+          );
+        },
         run: async (isDryRun, effects) => {
           if (isDryRun) return;
           const users = changes.filter(({ kind }) => kind === "user");

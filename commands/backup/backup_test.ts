@@ -210,7 +210,7 @@ test(
     b.machines[1].crash("kill");
     b.machines[2].crash("kill");
     await world.sleep(61_000);
-    const { stderr, exitCode } = await b.attempt(RESTORE);
+    const { stderr, exitCode } = await b.attempt(`${RESTORE} --yes`);
     equal(exitCode, 0, stderr);
     match(stderr, /t: min.insync.replicas is lowered to 1/);
     match(stderr, /brief has records from before .* --config retention.ms=-1/);
@@ -446,7 +446,7 @@ for (
   test(`a translated restore that ${later} stops resumes with --config`, async ({ a, b }) => {
     const value = "x".repeat(200), restore = `${RESTORE} --translate-offsets`;
     await a.write("t", [value]);
-    await a.kq(`config set topic t ${later}`);
+    await a.kq(`config set topic t ${later} --yes`);
     await a.kq(CREATE);
     const { stderr } = await b.attempt(restore);
     match(stderr, advised);

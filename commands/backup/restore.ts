@@ -2,10 +2,8 @@
 
 import { selectingFlag } from "../../core/tools/topics/unfinished_restores.ts";
 import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
-import {
-  requireConfirmation,
-  willPrompt,
-} from "../../core/tools/cli/confirmation.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { confirmHarms } from "../../core/tools/cli/harm.ts";
 import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import {
@@ -122,7 +120,12 @@ const FLAGS = {
   yes: {
     kind: "switch",
     short: "y",
-    doc: "Do not ask for confirmation",
+    doc: "Confirm what --overwrite replaces; without --overwrite, as --force",
+  },
+  force: {
+    kind: "switch",
+    doc:
+      "Continue even if records expire at once, a cluster in use gets back deleted users or ACLs, or the restore may fill the disks or lock out the nodes",
   },
   ...partialFlags,
   ...outputFlags,
@@ -209,18 +212,15 @@ export default command({
           )
             .map(({ name }) => name);
           await noteTopicDeletions(context, flags, admin, doomed);
+          await confirmHarms(context, flags, {
+            found: restore.harms,
+            flag: flags.overwrite ? "force" : "yes",
+          });
           let isComplete = true;
           if (flags["dry-run"]) {
             await restore.checkPermissions();
             context.note("dry run: nothing is changed");
           } else {
-            if (restore.isRisky && willPrompt(context, flags.yes)) {
-              await requireConfirmation(
-                context,
-                false,
-                "Restore despite the warning?",
-              );
-            }
             const question = `Delete and replace ${doomed.join(", ")}?`;
             if (
               doomed.length > 0

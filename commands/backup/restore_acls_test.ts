@@ -41,7 +41,7 @@ Deno.test("a restore stops before it deletes a topic if the ACLs lock its user o
     await backUp(world);
     await b.write("orders", ["old"]);
     const { exitCode, stderr } = await b.attempt(
-      `${RESTORE} --overwrite --yes`,
+      `${RESTORE} --overwrite --yes --force`,
     );
     match(
       stderr,
@@ -103,8 +103,9 @@ Deno.test("ACLs that allow the nodes by address get a warning, and a question on
       }),
       3,
     );
+    equal((await b.attempt(RESTORE)).exitCode, 2);
     deepEqual(await b.kq("acl list -o name"), []);
-    const { exitCode, stderr } = await b.attempt(RESTORE);
+    const { exitCode, stderr } = await b.attempt(`${RESTORE} --yes`);
     match(stderr, /warning: .* ClusterAction only from 192.0.2.1/);
     equal(exitCode, 0, stderr);
   }));

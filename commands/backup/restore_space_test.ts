@@ -17,7 +17,7 @@ Deno.test("free space counts only where a replica can use it", () => {
   equal(mayFit([{ sizeBytes: 10, replicationFactor: 1 }], [9, 9]), false);
 });
 
-Deno.test("low disk space is a question on a terminal, a warning in a script, and an error on request", () =>
+Deno.test("low disk space is a question on a terminal, needs --yes in a script, and is an error on request", () =>
   withSites({
     a: { "remote.log.storage.url": "/remote" },
     b: { "log.dirs.min.free.bytes": 0 },
@@ -41,8 +41,9 @@ Deno.test("low disk space is a question on a terminal, a warning in a script, an
     const process = new FakeProcess({ stdin: "n\n", stdinIsTerminal: true });
     const args = `${RESTORE} -b ${b.bootstrap}`.split(" ");
     equal(await run(args, { host, process, table: commands }), 3);
+    equal((await b.attempt(RESTORE)).exitCode, 2);
     deepEqual(await b.kq("topic list -o name"), []);
-    for (const flags of ["--dry-run", ""]) {
+    for (const flags of ["--dry-run", "--yes"]) {
       const { exitCode, stderr } = await b.attempt(`${RESTORE} ${flags}`);
       match(stderr, /warning: the restore may fill the disks/);
       equal(exitCode, 0);

@@ -117,7 +117,7 @@ test("audit events are restored beside the cluster's own, under the same ACLs", 
   await b.kq("topic create new-site");
   await world.sleep(2000);
   await a.kq(CREATE);
-  await b.kq(OVERWRITE);
+  await b.kq(`${OVERWRITE} --force`);
   const [name] = await restored(b);
   match(
     (await world.kq(`consume ${name} --until-end ${login(b, "auditor", "a")}`))

@@ -666,7 +666,7 @@ scene("deletions and idle connections", {
   "connection-idle": /client quiet at .*connections.max.idle.ms=100000/,
 }, async ({ connect, world, wait, kq }) => {
   const write = (topic: string, aheadMs = 0) =>
-    kq(`produce ${topic} -i ndjson`, {
+    kq(`produce ${topic} -i ndjson --yes`, {
       stdin: JSON.stringify({
         key: "k",
         value: "v",

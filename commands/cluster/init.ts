@@ -40,6 +40,7 @@ import {
   normalPath,
   withoutTrailingSlash,
 } from "../../core/platform/host/paths.ts";
+import { quoted } from "../../core/platform/base/command_call.ts";
 
 const NODES_MIN = 3;
 /** The two ports above it are used too. */
@@ -268,7 +269,9 @@ export default command({
         ? `then move replicas to it: kq broker add ${
           nodes.map(({ id }) => id).join()
         }`
-        : `then connect with KQ_PROFILE_FILE=${site.path}/admin.toml, and keep ${site.path} safe: it has all keys and passwords`,
+        : `then connect with KQ_PROFILE_FILE=${
+          quoted(`${site.path}/admin.toml`)
+        }, and keep ${site.path} safe: it has all keys and passwords`,
     );
   },
 });

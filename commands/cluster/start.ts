@@ -19,6 +19,7 @@ import {
 } from "../../core/tools/servers/startup_flags.ts";
 import { runLocalCluster } from "./_local_cluster.ts";
 import { resolveFolder } from "../../core/platform/host/paths.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 
 const DEFAULT_DATA = "./kq-cluster";
 
@@ -87,7 +88,9 @@ export default command({
     if (disk.stat(`${directory}/meta.properties`) !== null) {
       context.note(
         `warning: ${directory} holds a single broker's data, which this cluster does not use; ` +
-          `kq broker start --data ${directory} serves those topics`,
+          `${
+            commandLine({ command: "broker start", flags: { data: directory } })
+          } serves those topics`,
       );
     }
     disk.makeDirectory(directory);

@@ -15,7 +15,7 @@ Deno.test("compact status names what delays compaction", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.fill("t");
     await cluster.leaveHanging("t");
-    await cluster.kq("config set topic t cleanup.policy=compact");
+    await cluster.kq("config set topic t cleanup.policy=compact --yes");
     await cluster.attempt("compact t");
     deepEqual((await status(cluster, "t")).map(({ reason }) => reason), [
       null,

@@ -32,8 +32,8 @@ import {
 } from "./_view.ts";
 import { type ChangeFlags, runChange } from "../../core/tools/change/change.ts";
 import {
-  confirmRetention,
-  warnOfRetention,
+  missingUnitHarms,
+  retentionHarms,
 } from "../../core/tools/configs/retention_cost.ts";
 import {
   configUndo,
@@ -120,12 +120,14 @@ export async function changeConfig(
       if (error !== null && (flags["dry-run"] || !isDenied(error))) {
         throw withDynamicNames(error, resource, keys);
       }
-      const deletesRecords = error === null &&
-        await warnOfRetention(context, admin, requests);
+      const found = error !== null ? [] : [
+        ...await retentionHarms(context, admin, requests),
+        ...missingUnitHarms(context, flags.typed ?? []),
+      ];
       const foreseen = foresee(before, resource, changes);
       return await runChange(context, admin, flags, {
         undo: () => configUndo(admin, [resource], changes),
-        confirm: () => confirmRetention(context, { ...flags, deletesRecords }),
+        harms: { found, flag: "yes" },
         run: async (isDryRun, effects) => {
           if (isDryRun) {
             return {

@@ -18,6 +18,7 @@ import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
 import { completeSettings } from "../../core/tools/configs/setting_names.ts";
 import { MAINTENANCE_KEY } from "../../core/replication/metadata/maintenance.ts";
 import { skipMissingFlags } from "../../core/tools/topics/missing_topics.ts";
+import { quoted } from "../../core/platform/base/command_call.ts";
 
 const OPERATIONS: { readonly [sign: string]: ConfigOperation } = {
   "=": "set",
@@ -88,7 +89,9 @@ export default command({
         !flags["dry-run"]
       ) {
         context.note(
-          `to let broker ${value} also lead its share of the partitions created during the maintenance, run kq broker promote ${value}`,
+          `to let broker ${value} also lead its share of the partitions created during the maintenance, run kq broker promote ${
+            quoted(value)
+          }`,
         );
       }
     }

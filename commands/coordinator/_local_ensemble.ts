@@ -19,6 +19,7 @@ import {
   configureEnsemble,
   type LocalEnsemble,
 } from "../../core/tools/zookeeper/ensemble_files.ts";
+import { quoted } from "../../core/platform/base/command_call.ts";
 
 const LOOPBACK = "127.0.0.1";
 const DEFAULT_PORT = 2181;
@@ -49,8 +50,12 @@ export async function runLocalEnsemble(
           `--client-port ${DEFAULT_PORT} gives it to a new ensemble`,
       );
     }
-    note(`to check the ensemble: kq coordinator status ${connect}`);
-    note(`to add a broker: kq broker start zookeeper.connect=${connect}`);
+    note(`to check the ensemble: kq coordinator status ${quoted(connect)}`);
+    note(
+      `to add a broker: kq broker start ${
+        quoted(`zookeeper.connect=${connect}`)
+      }`,
+    );
     await context.out.line(connect);
     await context.out.flush();
   };

@@ -139,7 +139,7 @@ Deno.test("offset reset supports every scenario, and clamps out-of-range offsets
   withGroups(async (scene) => {
     const { kq, rows, broker, directory } = scene;
     await kq("topic create t -p 2");
-    await kq("produce t -i ndjson", timed(10));
+    await kq("produce t -i ndjson --yes", timed(10));
     await kq("offset seek g t:0 4 --execute");
     const cases: [flags: string, offset: number, note?: RegExp][] = [
       ["--to-earliest", 0],

@@ -6,7 +6,7 @@ import type {
   ConfigResource,
 } from "../../core/client/admin/types.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { warnOfRetention } from "../../core/tools/configs/retention_cost.ts";
+import { retentionHarms } from "../../core/tools/configs/retention_cost.ts";
 import { checkDeletedConfigs } from "../../core/tools/configs/unknown_configs.ts";
 import { expectAll } from "./_script.ts";
 
@@ -23,6 +23,6 @@ export async function alterConfigs(
     operation: value === null ? "delete" : "set",
   }));
   await checkDeletedConfigs(context, admin, [resource], changes);
-  await warnOfRetention(context, admin, [{ resource, changes }]);
+  await retentionHarms(context, admin, [{ resource, changes }]);
   expectAll(await admin.incrementalAlterConfigs([{ resource, changes }]));
 }

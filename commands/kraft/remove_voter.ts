@@ -6,7 +6,7 @@ import {
   dryRunFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
-import { offerToCancel } from "../../core/tools/cli/confirmation.ts";
+import { acceptingFlag, confirmHarms } from "../../core/tools/cli/harm.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -26,15 +26,11 @@ export default command({
     controller.quorum.auto.join.enable=true, it becomes a voter again at its next start. For a
     node that is also a broker, kq broker remove does the whole job.
 
-    If a cut link would leave the remaining voters without a leader, the command warns, and asks
-    on a terminal. With --dry-run, it then exits with 1.`,
+    If a cut link would leave the remaining voters without a leader, the command asks on a
+    terminal, and otherwise needs --yes. With --dry-run, it then exits with 1.`,
   args: [{ name: "ID", doc: "The controller's node.id" }],
   flags: {
-    yes: {
-      kind: "switch",
-      short: "y",
-      doc: "On a terminal, do not ask before a removal that stops the quorum",
-    },
+    yes: acceptingFlag("the removal stops the quorum"),
     ...dryRunFlags,
     ...connectionFlags,
   },
@@ -54,9 +50,10 @@ export default command({
       const loss = await quorumLossByCut(admin, voterId);
       if (loss !== null) {
         context.note(`warning: ${loss}`);
-        if (!flags.yes) {
-          await offerToCancel(context, `Remove voter ${id} anyway?`);
-        }
+        await confirmHarms(context, flags, {
+          found: ["stop the metadata quorum"],
+          flag: "yes",
+        });
       }
       const error = await removeVoter(admin, voterId);
       if (error !== null) throw error;

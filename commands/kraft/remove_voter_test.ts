@@ -20,11 +20,11 @@ const SCRIPT =
   } --controller-id`;
 
 for (
-  const [title, line, isTyped, isAsked] of [
-    ["asks at a prompt", REMOVE, true, true],
-    ["only warns with --yes", `${REMOVE} --yes`, true, false],
-    ["only warns in a script", REMOVE, false, false],
-    ["only warns as Kafka's tool", SCRIPT, true, false],
+  const [title, line, isTyped, exitCode] of [
+    ["asks at a prompt", REMOVE, true, ExitCode.REFUSED],
+    ["only warns with --yes", `${REMOVE} --yes`, true, ExitCode.DONE],
+    ["needs --yes in a script", REMOVE, false, ExitCode.USAGE],
+    ["only warns as Kafka's tool", SCRIPT, true, ExitCode.DONE],
   ] as const
 ) {
   Deno.test(`removing the voter between the ends of a cut link ${title}`, () =>
@@ -57,9 +57,9 @@ for (
       };
       const [code, stderr] = await remove(leaderId);
       match(stderr, /warning: .* cannot all reach each other/);
-      equal(stderr.includes("anyway?"), isAsked);
-      equal(code, isAsked ? ExitCode.REFUSED : ExitCode.DONE, stderr);
-      if (isAsked) {
+      equal(stderr.includes("Continue?"), exitCode === ExitCode.REFUSED);
+      equal(code, exitCode, stderr);
+      if (exitCode !== ExitCode.DONE) {
         const [code, stderr] = await remove(a);
         doesNotMatch(stderr, /warning/);
         equal(code, ExitCode.DONE, stderr);

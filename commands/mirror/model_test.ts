@@ -180,7 +180,7 @@ class Model {
   async addPartitions({ topic, number }: Step): Promise<void> {
     await attempt(
       this.world[await this.#activeSide(topic)],
-      `topic alter ${topic} --partitions ${2 + number % 2}`,
+      `topic alter ${topic} --partitions ${2 + number % 2} --yes`,
     );
   }
 
@@ -204,7 +204,7 @@ class Model {
         ? `group delete ${topic} --yes`
         : `offset reset ${topic} --topic ${topic}:0 --to-offset ${
           number - 1
-        } --execute`,
+        } --execute --force`,
     );
   }
 

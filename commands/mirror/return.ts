@@ -43,6 +43,7 @@ import {
 } from "../../core/tools/mirror/failover/cutover.ts";
 import type { GroupOffset } from "../../core/tools/inventory/groups.ts";
 import { failbackWarnings } from "../../core/tools/mirror/failover/warnings.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 
 const returnFlags = {
   ...confirmFlags,
@@ -232,8 +233,17 @@ function noteTails(
       `${topic}:${partition} has records that never reached ${target.alias}, which ${
         truncates ? "are deleted" : "groups that resume there will skip"
       }; ` +
-      `to save them: kq consume ${topic}:${partition} -s ${offset} -e ${end} -o ndjson -b ${
-        source.client.get("bootstrap.servers")!.replaceAll(" ", "")
+      `to save them: ${
+        commandLine({
+          command: "consume",
+          args: [`${topic}:${partition}`],
+          flags: {
+            s: `${offset}`,
+            e: `${end}`,
+            o: "ndjson",
+            b: source.client.get("bootstrap.servers")!.replaceAll(" ", ""),
+          },
+        })
       }`
     )
   );

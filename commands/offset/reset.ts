@@ -42,7 +42,7 @@ export default command({
   details: `
     Resets the offsets of groups that have no members. Shows the old and new offsets and their
     difference, and changes nothing without --execute. An out-of-range offset is clamped to the
-    start or end of the partition, with a warning. For a share group it sets the start offsets, and
+    start or end of the partition; if that skips unread records, it needs --force. For a share group it sets the start offsets, and
     discards what was acknowledged after them.`,
   args: [{
     name: "GROUP",

@@ -1,6 +1,6 @@
 // kq offset seek
 
-import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   outputFlags,
@@ -8,6 +8,7 @@ import {
 import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   changeFlags,
@@ -56,34 +57,27 @@ export default command({
         kind: "expression",
         expression,
       });
-      checkDirection(context, text, changes);
+      checkDirection(text, changes);
       return await changeOffsets(context, admin, changes, flags);
     });
   },
 });
 
-/** In kcl, `+N` and `-N` count from the committed offset. */
-function checkDirection(
-  context: CommandContext,
-  text: string,
-  changes: readonly OffsetChange[],
-): void {
-  const sign = /^[+-]/.exec(text)?.[0];
-  const opposite = changes.find(({ old, new: offset }) =>
-    old !== null && offset !== null &&
-    (sign === "+" ? offset < old : sign === "-" && offset > old)
+/** In kcl, `+N` counts from the committed offset. A `-N` that moves forward is a harm of the plan. */
+function checkDirection(text: string, changes: readonly OffsetChange[]): void {
+  const rewound = text.startsWith("+") &&
+    changes.find(({ old, new: offset }) =>
+      old !== null && offset !== null && offset < old
+    );
+  if (!rewound) return;
+  const { group, topic, partition, old } = rewound;
+  const shift = commandLine({
+    command: "offset reset",
+    args: [group],
+    flags: { "shift-by": `${Number(text)}` },
+  });
+  throw new UsageError(
+    `${text} counts from the start of ${topic}:${partition}, and moves the group from ${old} to ${rewound.new}; ` +
+      `to move by ${text}, use ${shift}, and to rewind, --to-offset ${text}`,
   );
-  if (opposite === undefined) return;
-  const { group, topic, partition, old } = opposite;
-  const meaning =
-    `${text} counts from the ${
-      sign === "+" ? "start" : "end"
-    } of ${topic}:${partition}, and moves ` +
-    `the group from ${old} to ${opposite.new}; to move by ${text}, use kq offset reset ${group} --shift-by ${
-      Number(text)
-    }`;
-  if (sign === "+") {
-    throw new UsageError(`${meaning}, and to rewind, --to-offset ${text}`);
-  }
-  context.note(`warning: ${meaning}`);
 }

@@ -12,6 +12,8 @@ import {
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { HarmFlags } from "../../core/tools/cli/harm.ts";
+import { ExpiryCheck } from "./_expiry.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
@@ -21,7 +23,7 @@ import { recordBytesMaxOf } from "../../core/tools/records/bulk_producer.ts";
 import { TooLongError } from "../../core/tools/cli/formats/byte_scanner.ts";
 import { configsToCheck } from "../../core/tools/topics/configs_to_check.ts";
 
-interface Target {
+interface Target extends HarmFlags {
   readonly topic: string;
   readonly key: string | undefined;
   readonly partition: number | undefined;
@@ -45,6 +47,7 @@ export async function preview(
       (admin) => checkTopic(context, admin, config, target),
     ),
   );
+  const expiry = new ExpiryCheck(context, config, target);
   let count = 0;
   for await (const { records } of sources) {
     for (
@@ -55,6 +58,9 @@ export async function preview(
       const problem = check(record);
       if (problem !== null) {
         throw new ExitError(ExitCode.FAILED, `${records.place}: ${problem}`);
+      }
+      if (expiry.isSuspect(record.timestampMs)) {
+        await expiry.confirm(record.timestampMs, `${records.place}`);
       }
     }
   }

@@ -21,6 +21,7 @@ import type { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
 import type { Receipt } from "../../core/client/producer/producer_record.ts";
 import { RejectedWithBatchError } from "../../core/client/producer/produce_call.ts";
 import type { KeyPartitioner } from "../../core/client/producer/key_partitioners.ts";
+import type { ExpiryCheck } from "./_expiry.ts";
 
 interface SendingOptions {
   readonly topic: string;
@@ -34,6 +35,7 @@ interface SendingOptions {
   /** Whether a person types the records, and sees each acknowledgement. */
   readonly isTyped: boolean;
   readonly emptyIsNull: boolean;
+  readonly expiry: ExpiryCheck;
   /** The minimum time between two records. */
   readonly intervalMs: number;
   /** `null` sends them without transactions. */
@@ -182,6 +184,10 @@ export class Sending {
   #send(record: InputRecord, source: RecordSource): Promise<void> | undefined {
     const { partition, key = record.key, headers, emptyIsNull } = this.#options;
     const { place } = source.records;
+    if (this.#options.expiry.isSuspect(record.timestampMs)) {
+      return this.#options.expiry.confirm(record.timestampMs, `${place}`)
+        .then(() => this.#send(record, source));
+    }
     const sent = this.#options.committing?.accept() ?? this.#sent;
     if (this.#receipt?.source !== source || this.#receipt.sent !== sent) {
       this.#receipt = {

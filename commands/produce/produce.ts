@@ -31,6 +31,8 @@ import {
 import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
 import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { hiddenTopicError } from "../../core/tools/topics/topic_partitions.ts";
+import { acceptingFlag } from "../../core/tools/cli/harm.ts";
+import { ExpiryCheck } from "./_expiry.ts";
 import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
 import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 import { KEY_PARTITIONERS } from "../../core/client/producer/key_partitioners.ts";
@@ -146,6 +148,7 @@ const FLAGS = {
     value: "NAME",
     doc: "The Protobuf message to encode values as (default: the first)",
   },
+  yes: acceptingFlag("records are older than the topic's retention"),
   ...dryRunFlags,
   ...registryFlags,
   ...connectionFlags,
@@ -303,6 +306,7 @@ export default command({
       key: flags.key === undefined ? undefined : encodeUtf8(flags.key),
       headers,
       isTyped,
+      expiry: new ExpiryCheck(progress.context, config, { ...flags, topic }),
       emptyIsNull: flags.tombstone,
       intervalMs: flags.rate === undefined ? 0 : 1000 / flags.rate,
       committing: isTransactional

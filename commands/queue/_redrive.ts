@@ -97,7 +97,10 @@ export class Redrive {
     this.#options = options;
     this.#admin = new Admin(options.consumer.cluster);
     this.#sources = new SourceCheck(this.#admin, options);
-    this.#checks = new RedriveChecks(context, this.#admin, !options.yes);
+    this.#checks = new RedriveChecks(context, this.#admin, {
+      yes: options.yes,
+      "dry-run": options.producer === null,
+    });
   }
 
   /** Reads up to the end offsets as of now, so that records that fail again are not sent twice. */
@@ -303,7 +306,7 @@ export class Redrive {
         progressGroup,
       );
     }
-    if (producer !== null) await this.#checks.beforeWrite(chosen[0].letter);
+    await this.#checks.beforeWrite(chosen[0].letter);
     // What cannot be recorded would be sent again by every run.
     await this.#commit(place, progress);
     const results = await Promise.all(

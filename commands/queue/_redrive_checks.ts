@@ -1,14 +1,18 @@
-// The checks before a redrive sends a batch of dead letters. Earlier releases sent them
-// regardless, so a script gets a warning, and only a person is asked.
+// The checks before a redrive sends a batch of dead letters.
 
 import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { quoted } from "../../core/platform/base/command_call.ts";
 import { DAY_MS, MINUTE_MS } from "../../core/platform/base/units.ts";
 import { notChecked } from "../../core/tools/cli/check_result.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { offerToCancel } from "../../core/tools/cli/confirmation.ts";
+import {
+  confirmHarms,
+  type Harm,
+  type HarmFlags,
+} from "../../core/tools/cli/harm.ts";
 import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
 import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import { hasName } from "../../core/tools/inventory/read_errors.ts";
@@ -19,19 +23,18 @@ const DEFAULT_RETENTION_MS = 7 * DAY_MS;
 export class RedriveChecks {
   readonly #context: CommandContext;
   readonly #admin: Admin;
-  readonly #mayAsk: boolean;
+  readonly #flags: HarmFlags;
   readonly #checkedTargets = new Set<string>();
   #retentionMs: number | undefined;
   #hasReportedAge = false;
   #hasWritten = false;
-  /** The prompts for the batch that is being checked. */
-  readonly #prompts: string[] = [];
+  /** What the batch that is being checked may do. */
+  readonly #harms: Harm[] = [];
 
-  /** @param mayAsk False with `--yes`. */
-  constructor(context: CommandContext, admin: Admin, mayAsk: boolean) {
+  constructor(context: CommandContext, admin: Admin, flags: HarmFlags) {
     this.#context = context;
     this.#admin = admin;
-    this.#mayAsk = mayAsk;
+    this.#flags = flags;
   }
 
   /** A mistyped topic would be auto-created, and its dead letters would count as sent. */
@@ -45,7 +48,7 @@ export class RedriveChecks {
         `warning: topic ${name} does not exist; if the brokers auto-create it, its dead letters count as sent, ` +
           "and only --untracked sends them to another topic",
       );
-      this.#prompts.push(`Create ${name}?`);
+      this.#harms.push("send records to a misspelled topic");
     }
   }
 
@@ -65,28 +68,36 @@ export class RedriveChecks {
     const limit = formatMoment(nowMs - retentionMs);
     this.#context.notChecked(notChecked(
       `whether an earlier run has sent the dead letters from before ${limit}, such as ${old.topic}:${old.partition} offset ${old.offset}`,
-      `the progress in group ${group} expires after ${RETENTION}; to leave them out, pass --where 'timestamp > ${limit}'`,
+      `the progress in group ${group} expires after ${RETENTION}; to leave them out, pass --where ${
+        quoted(`timestamp > ${limit}`)
+      }`,
     ));
-    this.#prompts.push("Send them? Some may be duplicates.");
+    this.#harms.push("send records twice");
   }
 
   /** @throws {ExitError} If the batch that begins with this dead letter must not be sent. */
   async beforeWrite(
     { topic, partition, offset }: PrintedRecord,
   ): Promise<void> {
+    const stop = `stopped before ${topic}:${partition} offset ${offset}`;
     try {
-      this.#context.stopIfIncomplete();
+      if (!this.#flags["dry-run"]) this.#context.stopIfIncomplete();
     } catch (error) {
       // That error states that nothing was changed.
       if (!this.#hasWritten) throw error;
       throw new ExitError(
         ExitCode.FAILED,
-        `stopped before ${topic}:${partition} offset ${offset}, because a check could not run; the listed dead letters were sent`,
+        `${stop}, because a check could not run; the listed dead letters were sent`,
       );
     }
-    for (const prompt of this.#prompts.splice(0)) {
-      if (this.#mayAsk) await offerToCancel(this.#context, prompt);
-    }
+    await confirmHarms(
+      this.#context,
+      this.#flags,
+      { found: this.#harms.splice(0), flag: "yes" },
+      this.#hasWritten
+        ? `sent the listed dead letters, and ${stop}`
+        : undefined,
+    );
     this.#hasWritten = true;
   }
 

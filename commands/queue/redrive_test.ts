@@ -55,10 +55,10 @@ Deno.test("redrive warns of a missing target, and asks a person", () =>
       }),
       3,
     );
+    equal((await a.attempt(line)).exitCode, 2);
     deepEqual(await a.kq("topic list -o name"), ["dlq", "orders"]);
 
-    // A script that relies on auto-creation keeps working.
-    const { exitCode, stderr } = await a.attempt(line);
+    const { exitCode, stderr } = await a.attempt(`${line} --yes`);
     match(stderr, /warning: topic typo does not exist/);
     equal(exitCode, 0);
     deepEqual(await a.read("typo"), ["v0"]);
@@ -87,12 +87,17 @@ Deno.test("redrive says that it cannot tell what was sent before its progress ex
     await a.kq(`${line} --where ${condition.replaceAll(" ", "")}`);
     equal((await a.read("orders")).length, 2);
 
-    const { exitCode, stderr } = await a.attempt(line);
+    match(
+      (await a.attempt(line)).stderr,
+      /may send records twice; .* add --yes/,
+    );
+    equal((await a.read("orders")).length, 2);
+    const { exitCode, stderr } = await a.attempt(`${line} --yes`);
     match(stderr, /could not check/);
     equal(exitCode, 0);
 
     // The check fails only in the second partition, after the first one was sent.
-    await a.kq("topic create two -p 2");
+    await a.kq("topic create two sent -p 2");
     await a.write("two", ["old"], "-p 1");
     await world.sleep(200_000);
     await a.write("two", ["new"], "-p 0");

@@ -24,6 +24,7 @@ import {
   withCurrentReplicas,
   withoutMissing,
 } from "../../core/tools/reassignment/earlier_plan.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 
 export default command({
   details: `
@@ -113,7 +114,10 @@ export default command({
             isDryRun,
             effects,
             output: flags.output,
-            again: `kq reassign execute ${path === "-" ? "PLAN" : path}`,
+            again: commandLine({
+              command: "reassign execute",
+              args: [path === "-" ? "PLAN" : path],
+            }),
           }),
       });
     });

@@ -95,7 +95,7 @@ Deno.test("from and to any offset or time", () =>
       { length: 6 },
       (_, n) => JSON.stringify({ value: `{"n":${n}}`, timestamp: n * 1000 }),
     );
-    await broker.kq(["produce", "t", "-i", "ndjson"], {
+    await broker.kq(["produce", "t", "-i", "ndjson", "--yes"], {
       stdin: lines.join("\n"),
     });
     const counts: [flags: string[], count: number][] = [

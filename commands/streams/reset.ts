@@ -79,8 +79,12 @@ export default command({
     },
     live: {
       kind: "switch",
-      also: ["force"],
       doc: "Remove instances that are still in the group",
+    },
+    force: {
+      kind: "switch",
+      doc:
+        "As --live, and continue even if an offset that is negative or beyond the end skips unread records",
     },
     ...outputFlags,
     ...connectionFlags,
@@ -92,7 +96,8 @@ export default command({
     "kq streams reset words --execute",
     "kq streams reset words --to @-1d --execute",
   ],
-  run: async (context, { flags, args: [application] }) => {
+  run: async (context, { flags: typed, args: [application] }) => {
+    const flags = { ...typed, live: typed.live || typed.force };
     const given = SCENARIO_NAMES.filter((name) =>
       flags[name] !== undefined && flags[name] !== false
     );

@@ -25,6 +25,7 @@ import {
   planReading,
 } from "../../core/tools/records/read_plan.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 
 export interface RangeRequest {
   readonly spec: TopicSpec;
@@ -94,8 +95,12 @@ export function requirePartitions(
     `${
       countsText(source, target)
     }, and a copy keeps each record's partition; ` +
-      `add partitions with kq topic alter ${target.topic} --partitions ${
-        countOf(source)
+      `add partitions with ${
+        commandLine({
+          command: "topic alter",
+          args: [target.topic],
+          flags: { partitions: `${countOf(source)}` },
+        })
       }, or pass --repartition`,
   );
 }

@@ -22,12 +22,12 @@ import {
   internalFlags,
   topicsToChange,
 } from "../../core/tools/topics/name_patterns.ts";
-import { warnOfMovedKeys } from "../../core/tools/topics/added_partitions.ts";
+import { movedKeyHarms } from "../../core/tools/topics/added_partitions.ts";
+import { acceptingFlag, type Harm } from "../../core/tools/cli/harm.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import {
-  confirmRetention,
-  retentionFlags,
-  warnOfRetention,
+  missingUnitHarms,
+  retentionHarms,
 } from "../../core/tools/configs/retention_cost.ts";
 import {
   type AlterationPlan,
@@ -41,6 +41,7 @@ import {
   throttleFlag,
 } from "../../core/tools/reassignment/throttle.ts";
 import { completeSettings } from "../../core/tools/configs/setting_names.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 
 export default command({
   details: `
@@ -95,7 +96,9 @@ export default command({
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },
     ...internalFlags,
     ...listingFlags,
-    ...retentionFlags,
+    yes: acceptingFlag(
+      "the change deletes records, or misplaces a compacted topic's keys",
+    ),
     ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
@@ -169,19 +172,17 @@ export default command({
           bytesPerSecond,
         }, flags["dry-run"]);
         await noteIfFewerPartitions(context, admin, plan);
-        const deletesRecords = await showCost(context, admin, plan);
+        const found = [
+          ...await showCost(context, admin, plan),
+          ...missingUnitHarms(context, flags.config),
+        ];
         // Counted first, because a mutation quota throttles the requests after the change.
         const perBroker = partitionCount === undefined
           ? null
           : await replicasWith(admin, plan.names, partitionCount);
         const errors = await runChange(context, admin, flags, {
           undo: () => alterationUndo(admin, plan, { throttle: flags.throttle }),
-          confirm: () =>
-            confirmRetention(context, {
-              yes: flags.yes,
-              deletesRecords,
-              typed: flags.config,
-            }),
+          harms: { found, flag: "yes" },
           isCompound: plan.isCompound,
           run: async (isDryRun, effects) =>
             isDryRun
@@ -226,28 +227,33 @@ async function noteIfFewerPartitions(
   );
   if (larger === undefined) return;
   context.noteAtEnd(
-    `note: partitions cannot be removed; kq topic copy ${larger.name} NEW --repartition --partitions ${partitionCount} writes a topic with fewer`,
+    `note: partitions cannot be removed; ${
+      commandLine({
+        command: "topic copy",
+        args: [larger.name, "NEW"],
+        flags: { repartition: true, partitions: `${partitionCount}` },
+      })
+    } writes a topic with fewer`,
   );
 }
 
-/** @returns Whether the plan may delete records. */
 async function showCost(
   context: CommandContext,
   admin: Admin,
   { names, configured, changes, partitionCount, replicas, bytesPerSecond }:
     AlterationPlan,
-): Promise<boolean> {
-  if (partitionCount !== undefined) {
-    await warnOfMovedKeys(context, admin, names);
-  }
+): Promise<Harm[]> {
+  const keyHarms = partitionCount === undefined
+    ? []
+    : await movedKeyHarms(context, admin, names);
   if (replicas !== null) {
     await noteFactorPlan(context, admin, replicas, bytesPerSecond);
   }
-  return await warnOfRetention(
-    context,
-    admin,
-    configured.map((name) => ({ resource: topicResource(name), changes })),
-  );
+  const requests = configured.map((name) => ({
+    resource: topicResource(name),
+    changes,
+  }));
+  return [...keyHarms, ...await retentionHarms(context, admin, requests)];
 }
 
 /** Replicas per broker once these topics have the new partition count; `null` if there are none. */

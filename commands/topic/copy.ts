@@ -225,7 +225,6 @@ export default command({
             group: flags.group,
             config,
             targetConfig,
-            requiresChecks: flags["require-checks"],
             filter,
             nowMs,
             repartition,

@@ -28,6 +28,7 @@ import {
   producersOf,
 } from "../../core/tools/transactions/transactions.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -122,8 +123,16 @@ export default command({
       });
       for (const { topic, partition, producer } of hanging) {
         context.note(
-          `kq txn abort ${topic}:${partition} --start-offset ` +
-            `${producer.currentTransactionStartOffset} --dry-run previews its abort`,
+          `${
+            commandLine({
+              command: "txn abort",
+              args: [`${topic}:${partition}`],
+              flags: {
+                "start-offset": `${producer.currentTransactionStartOffset}`,
+                "dry-run": true,
+              },
+            })
+          } previews its abort`,
         );
       }
       return reportItems(

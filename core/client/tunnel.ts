@@ -1,6 +1,7 @@
 // Sends the connections for a broker's address to another address, or through a SOCKS5 proxy.
 // Everything above the socket keeps the broker's own address, so TLS and Kerberos verify that name.
 
+import { quoted } from "../platform/base/command_call.ts";
 import { withDeadline } from "../platform/host/deadline.ts";
 import {
   type Address,
@@ -104,9 +105,11 @@ export function tunnelFlagsText(tunnel: Tunnel | undefined): string {
   const { mappings, proxy } = tunnel;
   return [
     ...[...mappings].map(([from, to]) =>
-      ` ${TUNNEL_FLAGS.mapping} ${from}=${formatAddress(to)}`
+      ` ${TUNNEL_FLAGS.mapping} ${quoted(`${from}=${formatAddress(to)}`)}`
     ),
-    proxy ? ` ${TUNNEL_FLAGS.proxy} socks5://${formatAddress(proxy)}` : "",
+    proxy
+      ? ` ${TUNNEL_FLAGS.proxy} ${quoted(`socks5://${formatAddress(proxy)}`)}`
+      : "",
   ].join("");
 }
 

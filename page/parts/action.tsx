@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Call } from "../../core/platform/base/command_call.ts";
+import { acceptanceOf } from "../harm.ts";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
 import type { Parent } from "./basics.tsx";
@@ -63,6 +64,11 @@ export function Action(
   const isPreview = result.call?.flags?.["dry-run"] === true;
   // A preview does not confirm a form that was edited after it.
   const isCurrent = JSON.stringify(result.call) === JSON.stringify(first);
+  const apply = (next: Call) =>
+    submit({
+      ...next,
+      flags: { ...next.flags, ...acceptanceOf(result.notes) },
+    });
   const form = (
     <Form onSubmit={() => submit(first)}>
       {children}
@@ -83,7 +89,7 @@ export function Action(
           <button
             type="button"
             class="danger"
-            onClick={() => submit(confirm.callOf?.(result.rows) ?? call)}
+            onClick={() => apply(confirm.callOf?.(result.rows) ?? call!)}
           >
             {confirm.button}
           </button>

@@ -118,6 +118,8 @@ const FIELD_WORDS = [
   ["at --max-scanned", "at “Look through”"],
   ["use --live", "make them join again"],
   [": add --execute to apply", " yet."],
+  ["note: this change needs --yes: it may", "This change may"],
+  ["note: this change needs --force: it may", "This change may"],
 ];
 
 const NOTES_MAX = 5;

@@ -8,6 +8,10 @@ import { MAY_BE_APPLIED, Notes } from "./card.tsx";
 
 type Phase = "ready" | "running" | "warned" | "lost" | "done";
 
+function isSetting({ command }: Call): boolean {
+  return command.startsWith("config ");
+}
+
 export function UndoButton(
   { steps, onChanged }: { onChanged?: () => void; steps: readonly Call[] },
 ) {
@@ -19,9 +23,7 @@ export function UndoButton(
   };
   const undo = async (): Promise<void> => {
     stopAt("running", null);
-    const unchecked = steps.filter(({ command }) =>
-      phase !== "warned" && command.startsWith("config ")
-    );
+    const unchecked = phase === "warned" ? [] : steps.filter(isSetting);
     for (const step of unchecked) {
       const preview = await runToEnd({
         ...step,
@@ -33,7 +35,11 @@ export function UndoButton(
       }
     }
     for (const step of steps) {
-      const result = await runToEnd(step);
+      const result = await runToEnd(
+        phase === "warned" && isSetting(step)
+          ? { ...step, flags: { ...step.flags, yes: true } }
+          : step,
+      );
       if (result.exitCode !== 0) {
         return stopAt(result.isLost ? "lost" : "ready", result);
       }

@@ -6,6 +6,7 @@ import { Tiles } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
 import { Form } from "../parts/form.tsx";
 import { type Column, column, figure, Table } from "../parts/table.tsx";
+import { acceptanceOf } from "../harm.ts";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
 
@@ -51,6 +52,7 @@ export function QueueTiles({ of }: { of: QueueCounts }) {
 export function DeadLetters({ group }: { group: string }) {
   const { mayWrite } = useVisit();
   const [step, setStep] = useState<"preview" | "send" | null>(null);
+  const [acceptance, setAcceptance] = useState({});
   const configs = useCall<{ name: string; value: string | null }>({
     command: "config get",
     args: ["group", group],
@@ -63,7 +65,7 @@ export function DeadLetters({ group }: { group: string }) {
       ? {
         command: "queue redrive",
         args: [topic],
-        flags: { group, "dry-run": step === "preview" },
+        flags: { group, "dry-run": step === "preview", ...acceptance },
       }
       : null,
     "once",
@@ -72,8 +74,13 @@ export function DeadLetters({ group }: { group: string }) {
     return <Card title="Dead letters" of={configs} canRefresh />;
   }
   const preview = () => {
+    setAcceptance({});
     setStep("preview");
     redrive.again();
+  };
+  const send = () => {
+    setAcceptance(acceptanceOf(redrive.notes));
+    setStep("send");
   };
   const form = topic
     ? (
@@ -107,7 +114,7 @@ export function DeadLetters({ group }: { group: string }) {
               <button
                 type="button"
                 class="danger"
-                onClick={() => setStep("send")}
+                onClick={send}
               >
                 Redrive {counted(redrive.rows.length, "record")}
               </button>

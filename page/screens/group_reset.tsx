@@ -7,6 +7,7 @@ import { Badge } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
 import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { type Column, column, figure, Table } from "../parts/table.tsx";
+import { acceptanceOf } from "../harm.ts";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
 import { TIME_EXAMPLE, withZone } from "./message_search.tsx";
@@ -112,7 +113,8 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
   }, [reset.exitCode]);
   const { asks, example } = TARGETS[fields.target];
   const topic = fields.topic || (isSkip ? topics[0] ?? "" : "");
-  const apply = () => setRequest({ ...request, execute: true });
+  const apply = () =>
+    setRequest({ ...request, ...acceptanceOf(reset.notes), execute: true });
   const preview = () => {
     const { partition, target, value, live } = fields;
     // Once the earlier calls are gone from the screen, the same request runs them again.

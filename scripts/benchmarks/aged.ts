@@ -130,7 +130,7 @@ class Trial implements AsyncDisposable {
     const topic = this.#topic;
     const figures = await this.#measure(async () => {
       await this.#kq(
-        `config set topic ${topic} cleanup.policy=compact min.compaction.lag.ms=0 min.cleanable.dirty.ratio=0.001`,
+        `config set topic ${topic} cleanup.policy=compact min.compaction.lag.ms=0 min.cleanable.dirty.ratio=0.001 --yes`,
       );
       await waitUntil(
         () => isCompacted(dataDirectory, topic, this.shape),

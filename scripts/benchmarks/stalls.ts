@@ -99,7 +99,7 @@ async function measureOldLogs(): Promise<void> {
   const segments = `${count(SHAPES.segments.segmentCount)} segments`;
   const compact = async (topic: string): Promise<void> => {
     await kq(
-      `config set topic ${topic} cleanup.policy=compact min.cleanable.dirty.ratio=1`,
+      `config set topic ${topic} cleanup.policy=compact min.cleanable.dirty.ratio=1 --yes`,
     );
     await kq(`compact ${topic} --timeout 1h`);
   };
@@ -118,7 +118,7 @@ async function measureOldLogs(): Promise<void> {
   );
   await measure(`compact ${segments}`, () => compact("compacted"));
   await measure(`delete ${segments} by retention`, async () => {
-    await kq("config set topic expired retention.ms=1");
+    await kq("config set topic expired retention.ms=1 --yes");
     const folder = `${broker.dataDirectory}/expired-0`;
     await waitUntil(
       () =>

@@ -90,7 +90,7 @@ async function checkRedrive(
 
   // Only the dead letter's own copy, which has no headers in Kafka Streams.
   await kq(["topic", "create", `${topic}-other`, "-p", "1"]);
-  await kq([...redrive, "--to", `${topic}-other`, "--untracked"]);
+  await kq([...redrive, "--to", `${topic}-other`, "--untracked", "--yes"]);
   match(
     await kq(["consume", `${topic}-other`, "--until-end", ...FORMAT]),
     /^0\|b\|\{bad *\|(own=1,)?kq\.redrive\.count=1,\n$/,

@@ -52,7 +52,7 @@ export const COMMAND_CASES: Readonly<Record<string, PermissionCase>> = {
   },
   "acl remove": {
     args: "bob read --topic @t --yes",
-    before: ["acl add bob read --topic @t"],
+    before: ["acl add bob read write --topic @t"],
   },
   "apply": {
     args: "-",

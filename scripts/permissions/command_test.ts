@@ -16,7 +16,7 @@ import { COMMAND_SCENES, SCENE_PREFIX, withDenials } from "./command_scenes.ts";
 import { runInConsole, withConsole } from "./console_scene.ts";
 import { ALLOWED_CALLS } from "../../core/broker/features/console/allowed_calls.ts";
 import type { CommandResult } from "../../core/testing/fixtures/command_world.ts";
-import { checkRow } from "./needs.ts";
+import { checkRow, grantsOf } from "./needs.ts";
 import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { COMMAND_PERMISSIONS } from "./command_permissions.ts";
@@ -124,6 +124,38 @@ for (const { name, load } of commands) {
         ),
     );
   });
+}
+
+/** Their plans and checks of disk space and replicas try to read more, whether or not there is an undo. */
+const READ_MORE = ["apply", "broker add", "broker drain", "reassign execute"];
+
+for (const { name, load } of commands) {
+  const { permissions, args, flags } = (await load()).default;
+  if (!("undo-file" in flags) || name in COMMAND_SCENES) continue;
+  if (READ_MORE.includes(name)) continue;
+  const row: Row = {
+    ...permissions!,
+    args: sampleArguments(args),
+    ...COMMAND_CASES[name],
+  };
+  const more = "allow-hidden" in flags ? ["--allow-hidden"] : [];
+  Deno.test(`kq ${name} reads its undo without a denial`, () =>
+    withTenants(row.brokerCount ?? 1, {}, async (world) => {
+      const { attempt } = await prepare(
+        world,
+        row,
+        "a-",
+        (words, stdin) =>
+          world.kq("alice", [...name.split(" "), ...words, ...more], { stdin }),
+      );
+      deepEqual(await attempt(grantsOf(row.needs, "a-")), null);
+      deepEqual(
+        world.cluster.broker(1).lines.filter((line) =>
+          line.startsWith("Denied User:alice")
+        ),
+        [],
+      );
+    }));
 }
 
 for (const name of ALLOWED_CALLS.keys()) {

@@ -25,4 +25,7 @@ export const BREAKS: readonly Break[] = [
   ["It starts at the oldest job", /^program manual_0\.9\.9: queues\.md: kq (topic create dlq\.emails|config set group mailers errors)/],
   ["OAuth with an audience but no issuer", /^interface: .*sasl.oauthbearer.allow.unverified.issuer/, "program brokers: strict OAuth without an issuer: broker"],
   ["several brokers without `default.replication.factor`", "program manual_0.10.0: questions.md: kq topic create shop.", "program manual_0.9.9: operations.md: kq topic create prices"],
+  ["scripts that shorten a retention", /^program \w+: .*(kq config set topic (test-2 retention.ms=100|a retention.ms=1000 # varies)|kq apply topics.yaml # varies)$/],
+  ["add partitions to a compacted topic", "program commands: kq topic alter prices --partitions 4"],
+  ["records that are older than the topic's retention", /^program \w+: .*orders \| kq produce (orders|\$topic)( -p 0)? -i ndjson(; done)?$/, "interface: $ kq produce orders -i ndjson is gone", "program formats: kq produce odd -i ndjson escaped.ndjson", "program backup: kq backup restore --from backups -t orders --rename orders=orders-old # varies"],
 ];

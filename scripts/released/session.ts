@@ -32,7 +32,7 @@ export const BROKER_SESSION = [
   "topic create orders --if-not-exists",
   "topic create",
   "wait topic orders --partitions 2 --for 10s",
-  `produce orders -i ndjson < ${orders}`,
+  `produce orders -i ndjson --yes < ${orders}`,
   "produce orders -p 1 -z gzip < late\nlater\n",
   "produce packed -H a=b --key k < one\ntwo\n",
   "produce prices -k : < a:1\nb:1\na:2\nb:2\na:3\nc:1\n",

@@ -26,6 +26,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { DeletedTopics } from "../deleted_topics/deleted_topics.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 import { assessReplica } from "../../replication/integrity/verdict.ts";
+import { commandLine } from "../../platform/base/command_call.ts";
 
 export interface ReplicaLogsOptions {
   readonly clock: Clock;
@@ -225,7 +226,13 @@ export class ReplicaLogs {
       const path = logDirs.setAside(damaged);
       logger(
         `${damaged.name} is replicated from broker ${image.leader}; the ` +
-          `damaged log is kept in "${path}": to see the space that it takes, run kq log purge ${name} --dry-run`,
+          `damaged log is kept in "${path}": to see the space that it takes, run ${
+            commandLine({
+              command: "log purge",
+              args: [name],
+              flags: { "dry-run": true },
+            })
+          }`,
       );
       // Otherwise the controller would keep the new replica out of the ISR.
       this.#notifyController();

@@ -31,16 +31,34 @@ export function wordsOf({ args = [], flags = {} }: Call): string[] {
 /** A call as one line for a shell. */
 export function commandLine(call: Call): string {
   const pipe = call.input
-    ? ["printf", quoted("%s\\n"), ...call.input.split("\n").map(quoted), "|"]
-    : [];
-  return [...pipe, "kq", call.command, ...wordsOf(call).map(quoted)].join(" ");
+    ? `printf ${quotedWords(["%s\\n", ...call.input.split("\n")])} | `
+    : "";
+  return `${pipe}kq ${call.command} ${quotedWords(wordsOf(call))}`.trimEnd();
 }
 
-/** One word for a shell. */
-export function quoted(word: string): string {
+/** Several words for a shell, with spaces between them. */
+export function quotedWords(
+  words: readonly string[],
+  place: "line" | "script" = "line",
+): string {
+  return words.map((word) => quoted(word, place)).join(" ");
+}
+
+/**
+ * One word for a shell. Every command that kq prints is quoted here.
+ *
+ * @param place A `line` shows control characters as escapes. A `script` keeps them, because sh may lack `$'…'`.
+ */
+export function quoted(
+  word: string,
+  place: "line" | "script" = "line",
+): string {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word;
-  if (word.search(UNSEEN) < 0) return `'${word.replaceAll("'", "'\\''")}'`;
-  const escaped = word.replaceAll(/['\\]/g, "\\$&")
+  if (place === "script" || word.search(UNSEEN) < 0) {
+    return `'${word.replaceAll("'", "'\\''")}'`;
+  }
+  // No quote is left inside, so a shell without $'…' runs nothing either.
+  const escaped = word.replaceAll("\\", "\\\\").replaceAll("'", "\\x27")
     .replaceAll(
       UNSEEN,
       (mark) => encodeURIComponent(mark).replaceAll("%", "\\x"),

@@ -9,6 +9,7 @@ import { patternTypes } from "../../platform/security/acl/rule.ts";
 import { aclName, readAcls } from "./acls.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
+import type { Harm } from "../cli/harm.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import {
   BEFORE_CHANGE,
@@ -19,16 +20,20 @@ import {
 export const SUPER_USERS = "super.users";
 export const WHERE_NO_RULE = "allow.everyone.if.no.acl.found";
 
-/**
- * The broker settings that affect authorization besides the ACLs.
- *
- * @param isRemoval Whether a resource is about to lose its last ACL.
- */
+/** The broker settings that affect authorization besides the ACLs. */
 export async function accessSettingsOf(
   context: CommandContext,
   admin: Admin,
-  isRemoval = false,
 ): Promise<AccessSettings> {
+  return (await readSettings(context, admin, false)).settings;
+}
+
+/** @param isRemoval Whether a resource is about to lose its last ACL. */
+async function readSettings(
+  context: CommandContext,
+  admin: Admin,
+  isRemoval: boolean,
+): Promise<{ readonly settings: AccessSettings; readonly mayBeOpen: boolean }> {
   const { nodes: [{ id }] } = await admin.describeCluster();
   const [{ error, entries }] = await admin.describeConfigs([{
     type: ConfigResourceType.broker,
@@ -55,33 +60,50 @@ export async function accessSettingsOf(
     );
   }
   return {
-    superUsers: superUsersOf(value(SUPER_USERS) ?? ""),
-    allowsWhereNoRule: value(WHERE_NO_RULE) === "true",
+    settings: {
+      superUsers: superUsersOf(value(SUPER_USERS) ?? ""),
+      allowsWhereNoRule: value(WHERE_NO_RULE) === "true",
+    },
+    mayBeOpen: error !== null ||
+      entries.some(({ name, value, isSensitive }) =>
+        name === WHERE_NO_RULE && (isSensitive || value === "true")
+      ),
   };
 }
 
-/** @throws {ExitError} If a resource would lose its last ACL, and the brokers then allow everything. */
-export async function checkStaysClosed(
+/**
+ * Warns if a resource would lose its last ACL, and the brokers then allow everything.
+ *
+ * @throws {ExitError} For that in a dry run, so that the review of a change fails too.
+ */
+export async function openedResourceHarms(
   context: CommandContext,
   admin: Admin,
-  removed: readonly AclEntry[],
-  added: readonly AclEntry[] = [],
-): Promise<void> {
-  if (removed.length === 0) return;
+  { removed, added = [], isDryRun }: {
+    readonly removed: readonly AclEntry[];
+    readonly added?: readonly AclEntry[];
+    readonly isDryRun: boolean;
+  },
+): Promise<Harm[]> {
+  if (removed.length === 0) return [];
   const names = new Set(removed.map(aclName));
   const remaining = [...await readAcls(admin), ...added]
     .filter((entry) => !names.has(aclName(entry)));
   const opened = removed.find((entry) =>
     !remaining.some((other) => covers(other, entry))
   );
-  if (opened === undefined) return;
-  if (!(await accessSettingsOf(context, admin, true)).allowsWhereNoRule) return;
-  throw new ExitError(
-    ExitCode.REFUSED,
-    `${isPrefixed(opened) ? "the prefix " : ""}${
+  if (opened === undefined) return [];
+  const { settings, mayBeOpen } = await readSettings(context, admin, true);
+  if (settings.allowsWhereNoRule) {
+    const text = `${isPrefixed(opened) ? "the prefix " : ""}${
       JSON.stringify(opened.resourceName)
-    } would have no ACL left, and ${WHERE_NO_RULE}=true then opens it to all users: add another ACL first, or use --force`,
-  );
+    } would have no ACL left, and ${WHERE_NO_RULE}=true then opens it to all users: add another ACL first`;
+    if (isDryRun) {
+      throw new ExitError(ExitCode.REFUSED, `${text}, or use --force`);
+    }
+    context.note(`warning: ${text}`);
+  }
+  return mayBeOpen ? ["widen access"] : [];
 }
 
 /** True if `outer` applies to every resource that `inner` applies to. */

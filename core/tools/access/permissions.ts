@@ -142,12 +142,20 @@ export async function requireOnGroups(
   if (error !== undefined) throw error;
 }
 
-/** @throws {KafkaError} CLUSTER_AUTHORIZATION_FAILED. */
-export async function requireAlterCluster(admin: Admin): Promise<void> {
+/** It is also true for a user who has the permission, but lacks Describe on the cluster. */
+export async function lacksOnCluster(
+  admin: Admin,
+  operation: Checked,
+): Promise<boolean> {
   const { authorizedOperations } = await admin.describeCluster({
     includeAuthorizedOperations: true,
   });
-  if (!lacks(authorizedOperations, "Alter")) return;
+  return lacks(authorizedOperations, operation);
+}
+
+/** @throws {KafkaError} CLUSTER_AUTHORIZATION_FAILED. */
+export async function requireAlterCluster(admin: Admin): Promise<void> {
+  if (!await lacksOnCluster(admin, "Alter")) return;
   throw new KafkaError(
     "CLUSTER_AUTHORIZATION_FAILED",
     denialText("Alter", "the cluster"),

@@ -2,7 +2,7 @@
 // shows the cost, in a dry run too. `runChange` does the rest, in this order:
 //
 //   1. reads the undo, and warns of what it cannot restore
-//   2. asks for confirmation
+//   2. applies the rule for harm (`cli/harm.ts`), and asks for confirmation
 //   3. writes --undo-file
 //   4. applies the plan
 //   5. after a failure, reports what took effect, and limits the printed undo to that
@@ -18,6 +18,7 @@ import { errorText } from "../cli/item_errors.ts";
 import type { FlagRows } from "../cli/args/flags.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { type ConnectionFlags, tunnelFlagsOf } from "../cli/connection.ts";
+import { confirmHarms, type HarmFlags, type Harms } from "../cli/harm.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
 import { exitCodeOf } from "../cli/exit_code.ts";
 import { ExitError, RejectedPlanError } from "../cli/usage_error.ts";
@@ -45,8 +46,7 @@ export const undoFlags = {
   },
 } as const satisfies FlagRows;
 
-export interface ChangeFlags extends ConnectionFlags {
-  readonly "dry-run": boolean;
+export interface ChangeFlags extends ConnectionFlags, HarmFlags {
   readonly "undo-file"?: string | undefined;
 }
 
@@ -56,6 +56,8 @@ export interface Change<T> {
   readonly undo: () => Undo | Promise<Undo>;
   /** True if it takes several writes, so that a failure can leave a part in effect. */
   readonly isCompound?: boolean;
+  /** What it may do besides what the user named. */
+  readonly harms?: Harms;
   /** Throws unless the user agrees. A dry run does not call it. */
   readonly confirm?: () => Promise<void> | void;
   /** Applies the plan. In a dry run, it returns the result that the plan would have. */
@@ -85,6 +87,7 @@ export async function runChange<T>(
   const connection = connectionOf(context, admin, flags);
   if (undo !== null && showsUndo) warnOfUndo(context, undo, connection, path);
   const effects = new Effects();
+  if (change.harms) await confirmHarms(context, flags, change.harms);
   if (isDryRun) {
     if (path !== undefined) noteDryRun(context, `write the undo to ${path}`);
     return await change.run(true, effects);

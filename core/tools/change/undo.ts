@@ -4,6 +4,8 @@ import {
   type Call,
   type CallFlags,
   commandLine,
+  quoted,
+  quotedWords,
   wordsOf,
 } from "../../platform/base/command_call.ts";
 import { printable } from "../cli/formats/rows.ts";
@@ -82,17 +84,25 @@ export function undoScript(
   { steps, losses }: Undo,
   { clusterId, timeMs, connection }: UndoOrigin,
 ): string {
-  const saved = quotedWords({ command: "", flags: connection });
+  const saved = quotedWords(
+    wordsOf({ command: "", flags: connection }),
+    "script",
+  );
   return [
     "#!/bin/sh",
     `# Undoes the change of ${new Date(timeMs).toISOString()}.`,
     "# To connect in another way, pass all connection flags to this script.",
     "set -e",
+    ...steps.some(mayNeedYes)
+      ? ['yes=; [ "$1" != --yes ] || { yes=$1; shift; }']
+      : [],
     ...saved ? [`[ $# -gt 0 ] || set -- ${saved}`] : [],
     `${
       scriptLine({ command: "cluster info", flags: { "expect-id": clusterId } })
     } >/dev/null`,
-    ...losses.map((loss) => `printf '%s\\n' ${quote(lossWarning(loss))} >&2`),
+    ...losses.map((loss) =>
+      `printf '%s\\n' ${quoted(lossWarning(loss), "script")} >&2`
+    ),
     ...steps.map(scriptLine),
     ...steps.length > 0 ? [] : [losses.length > 0 ? "exit 1" : NOTHING_TO_UNDO],
     "",
@@ -100,19 +110,16 @@ export function undoScript(
 }
 
 function scriptLine(step: Call): string {
-  const line = `kq ${step.command} "$@" ${quotedWords(step)}`;
+  const line = `kq ${step.command} "$@" ${mayNeedYes(step) ? "$yes " : ""}${
+    quotedWords(wordsOf(step), "script")
+  }`;
   if (step.input === undefined) return line;
   let end = "END";
   while (step.input.split("\n").includes(end)) end += "_";
   return `${line} <<'${end}'\n${step.input}\n${end}`;
 }
 
-function quotedWords(step: Call): string {
-  return wordsOf(step).map((word) =>
-    /^-[a-z-]*$/.test(word) ? word : quote(word)
-  ).join(" ");
-}
-
-function quote(word: string): string {
-  return `'${word.replaceAll("'", "'\\''")}'`;
+/** Restoring a shorter retention may delete records, so only the script's user can accept that. */
+function mayNeedYes({ command }: Call): boolean {
+  return command.startsWith("config ");
 }

@@ -6,6 +6,7 @@ import {
   isAppliedByBrokers,
 } from "../../platform/config/broker/controller_settings.ts";
 import { ConfigSource } from "../../platform/config/describe.ts";
+import { quoted } from "../../platform/base/command_call.ts";
 
 interface BrokerEntry {
   readonly name: string;
@@ -37,7 +38,7 @@ export function controllerWarnings(
       );
       const text = `${setting.name}=${setting.value}`;
       const remedy = brokerConfig.row(setting.name)?.dynamic === "cluster-wide"
-        ? `run kq config set broker default ${text}`
+        ? `run kq config set broker default ${quoted(text)}`
         : "add it to the configuration file of each broker";
       return [...Map.groupBy(differing, ({ value }) => value)].map((
         [value, same],

@@ -6,7 +6,7 @@ import type { Admin } from "../../client/admin.ts";
 import type { ConfigChanges } from "../../client/admin/types.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
-import { offerToCancel } from "../cli/confirmation.ts";
+import { acceptingFlag, type Harm } from "../cli/harm.ts";
 import {
   isOnFullDisk,
   onlineReplicas,
@@ -41,11 +41,7 @@ import { withRecordOffsets } from "../groups/record_offsets.ts";
 import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
 
 export const retentionFlags = {
-  yes: {
-    kind: "switch",
-    short: "y",
-    doc: "On a terminal, do not ask before a change that deletes records",
-  },
+  yes: acceptingFlag("the change deletes records"),
 } as const satisfies FlagRows;
 
 /** Further topics are only counted. */
@@ -58,19 +54,15 @@ interface Cost {
   readonly ranges: readonly OffsetRange[];
 }
 
-/**
- * Warns of the records that validated requests delete. It fails only for `--require-checks`.
- *
- * @returns Whether they may delete any.
- */
-export async function warnOfRetention(
+/** Warns of the records that validated requests delete. It fails only for `--require-checks`. */
+export async function retentionHarms(
   context: CommandContext,
   admin: Admin,
   requests: readonly ConfigChanges[],
-): Promise<boolean> {
+): Promise<Harm[]> {
   const { note } = context;
   const relevant = requests.filter(affectsRetention);
-  if (relevant.length === 0) return false;
+  if (relevant.length === 0) return [];
   const found = await bestEffort(
     admin,
     async () => await estimate(admin, await stricterRetention(admin, relevant)),
@@ -80,7 +72,7 @@ export async function warnOfRetention(
       notChecked("whether this change deletes records for good", found),
       BEFORE_CHANGE,
     );
-    return true;
+    return ["delete records for good"];
   }
   const { costs, spaces } = found;
   if (costs.length > 0) await noteCosts(context, admin, costs);
@@ -98,7 +90,7 @@ export async function warnOfRetention(
       `warning: cannot estimate the space that this change frees: ${lines.message}`,
     );
   } else for (const line of lines) if (line !== null) note(line);
-  return costs.length > 0;
+  return costs.length > 0 ? ["delete records for good"] : [];
 }
 
 async function noteCosts(
@@ -128,31 +120,23 @@ async function noteCosts(
 }
 
 /**
- * On a terminal, asks before a change that deletes records. It also asks for a value such as
- * `retention.ms=7`, which probably lacks its unit; 0, 1 and 1000 are common ways to empty a topic.
+ * Warns of a value such as `retention.ms=7`, which probably lacks its unit, and deletes the records
+ * that arrive later too. 0, 1 and 1000 are common ways to empty a topic.
  *
  * @param typed The settings as the user wrote them.
- * @throws {ExitError} If the user declines.
  */
-export async function confirmRetention(
-  context: CommandContext,
-  { yes, deletesRecords, typed = [] }: {
-    readonly yes: boolean;
-    readonly deletesRecords: boolean;
-    readonly typed?: readonly string[];
-  },
-): Promise<void> {
-  if (yes) return;
+export function missingUnitHarms(
+  { note }: CommandContext,
+  typed: readonly string[],
+): Harm[] {
   const [item, count] = typed.flatMap((text) => text.split(","))
     .map((item) => /^(?:log\.)?retention\.ms=(\d{1,3})$/.exec(item.trim()))
     .find((match) => Number(match?.[1]) > 1) ?? [];
-  if (item === undefined && !deletesRecords) return;
-  await offerToCancel(
-    context,
-    item === undefined
-      ? "No undo restores deleted records. Continue?"
-      : `${item} deletes records after ${count} milliseconds; for days, write ${count}d. Continue?`,
+  if (item === undefined) return [];
+  note(
+    `warning: ${item} deletes records after ${count} milliseconds; for days, write ${count}d`,
   );
+  return ["delete records for good"];
 }
 
 /** A partition's offsets, and the first offset that its limits keep; NaN where that is unknown. */

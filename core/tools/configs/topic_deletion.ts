@@ -2,7 +2,7 @@
 
 import { nameList } from "../cli/item_errors.ts";
 import type { Admin, ItemResult } from "../../client/admin.ts";
-import { deniedTopics } from "../access/permissions.ts";
+import { deniedTopics, lacksOnCluster } from "../access/permissions.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   ConfigResourceType,
@@ -52,27 +52,41 @@ export async function previewDeletion(
   }));
 }
 
-/** Restores the topics from the trash, if they go there. */
+/**
+ * Restores the topics from the trash, if they go there. It reads only the settings that this user
+ * may read, because a denial looks like an attack in the broker's log.
+ */
 export async function deletionUndo(
   admin: Admin,
   topics: readonly TopicDescription[],
   isPurged: boolean,
 ): Promise<Undo> {
   if (topics.length === 0) return undoBy();
-  const valid = (await previewDeletion(admin, topics)).filter(({ error }) =>
-    error === null
-  ).map(({ name }) => name);
+  const names = topics.filter(({ error }) => error === null)
+    .map(({ name }) => name);
+  const undeletable = await deniedTopics(admin, "Delete", names);
+  const valid = names.filter((name) => !undeletable.has(name));
   if (valid.length === 0) return undoBy();
+  const hasTrash = await ifSupported(admin.listDeletedTopics()) !== null;
+  // Apache Kafka logs a denial for this lookup too.
+  const seesBrokers = hasTrash &&
+    !await lacksOnCluster(admin, "DescribeConfigs");
+  if (
+    seesBrokers && await controllerHas(admin, "delete.topic.enable", "false")
+  ) {
+    return undoBy();
+  }
   const reason = isPurged
     ? "--purge skips the trash"
-    : await ifSupported(admin.listDeletedTopics()) === null
+    : !hasTrash
     ? "this cluster has no trash"
-    : await controllerHas(admin, "log.trash.retention.ms", "0")
+    : seesBrokers && await controllerHas(admin, "log.trash.retention.ms", "0")
     ? "log.trash.retention.ms=0 turns the trash off"
     : null;
   if (reason !== null) {
     return cannotRestore(`${nameList(valid)}, because ${reason}`);
   }
+  const hidden = await deniedTopics(admin, "DescribeConfigs", valid);
   return joinUndos([
     ...topics.filter(({ name }) => valid.includes(name)).map((
       { name, topicId },
@@ -89,7 +103,10 @@ export async function deletionUndo(
     // The trash keeps neither throttles nor the state of share groups.
     await configUndo(
       admin,
-      valid.map((name) => ({ type: ConfigResourceType.topic, name })),
+      valid.filter((name) => !hidden.has(name)).map((name) => ({
+        type: ConfigResourceType.topic,
+        name,
+      })),
       SIDES.map((side) => ({
         name: replicasKey(side),
         operation: "delete",

@@ -1,7 +1,6 @@
 // The type of a kq doctor check, and how checks are run.
 
 import { isDenied } from "../inventory/read_errors.ts";
-import { printable } from "../cli/formats/rows.ts";
 import { asError, isUnsupported } from "../../client/client_error.ts";
 import type { LoadedBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
 import type { LoadedCoordinatorConfig } from "../../platform/config/coordinator/coordinator_config_load.ts";
@@ -12,6 +11,7 @@ import type { NameService } from "../../platform/host/name_service.ts";
 import type { JaasSections } from "../../platform/security/sasl/jaas_logins.ts";
 import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 import { type NotChecked, notCheckedLine } from "../cli/check_result.ts";
+import { quoted } from "../../platform/base/command_call.ts";
 
 export interface Finding {
   readonly what: string;
@@ -165,16 +165,7 @@ export function openFindings(who: string, lines: readonly string[]): Findings {
 
 /** A command with an untrusted name as its argument, safe to paste into a shell. */
 export function commandOn(command: string, name: string): string {
-  return `${command} ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`;
-}
-
-function shellWord(text: string): string {
-  if (/^[\w.:-]+$/.test(text)) return text;
-  if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`;
-  // Escaped by byte, so that it works in every locale and a shell without $'' runs
-  // nothing.
-  const bytes = encodeURIComponent(text.toWellFormed()).replaceAll("'", "%27");
-  return `$'${bytes.replaceAll("%", "\\x")}'`;
+  return `${command} ${name.startsWith("-") ? "-- " : ""}${quoted(name)}`;
 }
 
 export const DAY_MS = 86_400_000;

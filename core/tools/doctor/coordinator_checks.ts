@@ -44,6 +44,7 @@ import { scaledLimitMs } from "../connection/time_limits.ts";
 import { lacksThirdVoter } from "../health/cluster_health.ts";
 import type { Tunnel } from "../../client/tunnel.ts";
 import { throughTunnel } from "../connection/tunneled_host.ts";
+import { quoted } from "../../platform/base/command_call.ts";
 
 export const coordinatorChecks: readonly Check[] = [{
   name: "coordinators",
@@ -262,7 +263,7 @@ async function unsecuredZnodes(
       await requireReachable(host, serversOf(texts), timeoutMs);
       return [];
     });
-  const mend = `kq zk secure -z ${connect}`;
+  const mend = `kq zk secure -z ${quoted(connect)}`;
   if (paths.some((path) => path !== "/")) {
     return [{
       what: `znodes are open despite zookeeper.set.acl=true: ${

@@ -19,6 +19,7 @@ import { brokerList } from "../../replication/metadata/replica_logs.ts";
 import { oneBroker } from "../connection/time_limits.ts";
 import { isDenied } from "../inventory/read_errors.ts";
 import { blockedPorts } from "./link_health.ts";
+import { commandLine } from "../../platform/base/command_call.ts";
 
 export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kafka.server:type=SessionExpireListener,name=SessionState",
@@ -243,7 +244,13 @@ export function judgeDataHealth(
     }
     for (const { keys, attributes } of called(mbeans, "DataLoss")) {
       dataProblems.push(
-        `broker ${id}: ${attributes.Message} (to clear this report: kq cluster losses ${keys.topic} --acknowledge)`,
+        `broker ${id}: ${attributes.Message} (to clear this report: ${
+          commandLine({
+            command: "cluster losses",
+            args: [keys.topic],
+            flags: { acknowledge: true },
+          })
+        })`,
       );
     }
     for (const { attributes } of called(mbeans, "BadReplica")) {

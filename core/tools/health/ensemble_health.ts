@@ -26,6 +26,7 @@ import {
 } from "../cli/check_result.ts";
 import { type Tunnel, tunnelFlagsText } from "../../client/tunnel.ts";
 import { isDenied } from "../inventory/read_errors.ts";
+import { quoted } from "../../platform/base/command_call.ts";
 
 export const CONNECT = "zookeeper.connect";
 const ENSEMBLE = "the coordinator ensemble";
@@ -78,7 +79,7 @@ export function statusCommand(
   servers: readonly Address[],
   tunnel: Tunnel | undefined,
 ): string {
-  return `kq coordinator status ${servers.map(serverText).join()}${
+  return `kq coordinator status ${quoted(servers.map(serverText).join())}${
     tunnelFlagsText(tunnel)
   }`;
 }

@@ -7,6 +7,7 @@ import type { OutputFormat } from "../cli/args/flags.ts";
 import type { OffsetExpression } from "../cli/expressions/offset_expression.ts";
 import { printRows } from "../cli/formats/rows.ts";
 import { formatMoment } from "../cli/expressions/time_expression.ts";
+import type { Harm } from "../cli/harm.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../client/admin.ts";
 import { asError } from "../../client/client_error.ts";
@@ -16,6 +17,8 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { errorField, nameList, reportItems } from "../cli/item_errors.ts";
 import { SHARE } from "../groups/group_positions.ts";
 import { isActive, memberLabel } from "../groups/groups.ts";
+import { recordCount } from "../groups/topic_readers.ts";
+import { sum } from "../../platform/base/sum.ts";
 import { liveOffsets } from "./live_offsets.ts";
 import { offsetCsv, omittedMetadataWarning } from "./offset_csv.ts";
 import type { OffsetChange } from "./offset_plan.ts";
@@ -47,6 +50,11 @@ export const changeFlags = {
   live: {
     kind: "switch",
     doc: "Also reset active groups: their members are fenced and then rejoin",
+  },
+  force: {
+    kind: "switch",
+    doc:
+      "Continue even if an offset that is negative or beyond the end skips unread records",
   },
   share: {
     kind: "switch",
@@ -103,6 +111,7 @@ export async function changeOffsets(
         "undo-file" in flags ? scopesOfOffsets(valid) : [],
         flags.live,
       ),
+    harms: { found: skipHarms(context, valid), flag: "force" },
     isCompound: valid.some(({ group }) => group !== valid[0].group),
     run: async (isDryRun, effects) => {
       const results = isDryRun
@@ -120,6 +129,25 @@ export async function changeOffsets(
       return reportChanges(context, results);
     },
   });
+}
+
+/** Warns of the unread records that a suspect offset skips. */
+function skipHarms(
+  { note }: CommandContext,
+  changes: readonly OffsetChange[],
+): Harm[] {
+  const skipping = changes.filter(({ skippedCount }) => skippedCount);
+  if (skipping.length === 0) return [];
+  const count = sum(skipping.map(({ skippedCount }) => skippedCount!));
+  const cause = skipping[0].wanted === skipping[0].new
+    ? "a negative offset counts back from the end"
+    : "the offset is beyond the end";
+  note(
+    `warning: ${nameList(skipping.map(label))}: ${cause}, so the group skips ${
+      recordCount(count)
+    } that it has not read; kq offset reset has --shift-by, --to-earliest and --to-latest`,
+  );
+  return ["skip unread records"];
 }
 
 interface ValidatedPlan {

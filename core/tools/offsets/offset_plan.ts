@@ -49,6 +49,8 @@ export interface OffsetChange extends TopicPartition {
   /** The resulting offset; `null` on failure. */
   readonly new: Int64 | null;
   readonly newMetadata?: string;
+  /** The unread offsets that the group skips because the target is negative or beyond the end. */
+  readonly skippedCount?: number;
   readonly error: Error | null;
 }
 
@@ -132,7 +134,19 @@ export async function planOffsets(
       : wanted > limits.end
       ? limits.end
       : Number(wanted);
-    return { ...place, wanted, new: offset, error: null };
+    // The user has named the direction of a shift.
+    const isSuspect = target.kind !== "shift" && wanted > limits.end ||
+      target.kind === "expression" && target.expression.kind === "beforeEnd";
+    const skippedCount = isSuspect && place.old !== null
+      ? offset - Math.max(Number(place.old), limits.start)
+      : 0;
+    return {
+      ...place,
+      wanted,
+      new: offset,
+      ...skippedCount > 0 && { skippedCount },
+      error: null,
+    };
   });
 }
 

@@ -14,6 +14,7 @@ import {
   targetOf,
 } from "../../replication/metadata/reassigning_replicas.ts";
 import type { Reassignment } from "./reassignment_file.ts";
+import { commandLine } from "../../platform/base/command_call.ts";
 
 /** The cluster's state for the partitions of a plan. */
 export interface MoveFacts {
@@ -116,7 +117,12 @@ function rejectionOf(
       ExitCode.REFUSED,
       `with ${replicas.length} replica${replicas.length === 1 ? "" : "s"} it ` +
         `would have fewer than min.insync.replicas, which is ${least}: ` +
-        `lower that first (kq config set topic ${topic} min.insync.replicas=${replicas.length})`,
+        `lower that first (${
+          commandLine({
+            command: "config set",
+            args: ["topic", topic, `min.insync.replicas=${replicas.length}`],
+          })
+        })`,
     );
   }
   const directory = missingDirectory(item, facts.logDirs ?? []);

@@ -1,6 +1,7 @@
 // The steps of a plan for an ensemble, as an operator reads them. A step ends with the
 // commands to run, if it has any. Tests execute these texts.
 
+import { quoted } from "../../platform/base/command_call.ts";
 import { serverText } from "../../client/zookeeper/connect_string.ts";
 import {
   type Member,
@@ -143,7 +144,7 @@ export class PlanSteps {
     if (configFile === undefined) {
       const words = [
         ...members.members.values().map((each) =>
-          `--server '${serverFlag(each)}'`
+          `--server ${quoted(serverFlag(each))}`
         ),
         ...member.client === null && address !== null
           ? [`clientPort=${port}`]

@@ -1,6 +1,6 @@
 # A nightly backup and its restore.
 broker localhost:9092 listeners=PLAINTEXT://localhost:9092,SASL_PLAINTEXT://localhost:9094 sasl.enabled.mechanisms=SCRAM-SHA-512 authorizer.class.name=kafka.security.authorizer.AclAuthorizer super.users=User:ANONYMOUS audit.topic.enable=true
-kq topic create orders -p 3 && orders | kq produce orders -i ndjson
+kq topic create orders -p 3 && orders | kq produce orders -i ndjson --yes
 kq offset seek billing orders 2 --execute
 kq backup create --to backups # varies
 kq backup list --from backups -o json # varies
@@ -9,7 +9,7 @@ kq backup create --to backups -o json # varies
 kq backup prune --from backups --keep-last 1 --dry-run -o json # varies
 kq backup restore --from backups -t orders --rename orders=orders-old --dry-run -o json # varies
 kq consume orders --backup backups -o ndjson | sort
-kq backup restore --from backups -t orders --rename orders=orders-old # varies
+kq backup restore --from backups -t orders --rename orders=orders-old --yes # varies
 kq consume orders-old --until-end -o ndjson | sort
 kq backup prune --from backups --keep-last 1 --yes # varies
 broker localhost:9192 log.dirs=restored

@@ -3,7 +3,7 @@ broker localhost:9092 authorizer.class.name=kafka.security.authorizer.AclAuthori
 kq topic create orders -p 3
 kq topic create prices -p 2 -c cleanup.policy=compact
 kq topic create test-1 test-2 __scratch-1 emails
-orders | kq produce orders -i ndjson
+orders | kq produce orders -i ndjson --yes
 orders | kq produce prices -i ndjson
 seq 5 | kq produce transfers --transactional-id billing-7
 echo '"long"' >long.avsc; seq 3 | kq produce avro --schema long.avsc
@@ -94,12 +94,12 @@ kq reassign plan --topics orders --brokers $(kq broker list -o name) | tee plan.
 kq kafka-topics.sh --bootstrap-server localhost:9092 --describe --topic orders
 kq kafka-consumer-groups.sh --bootstrap-server localhost:9092 --describe --group partial
 kq kafka-get-offsets.sh --bootstrap-server localhost:9092 --topic orders
-kq config set topic test-2 retention.ms=100
+kq config set topic test-2 retention.ms=100 --yes
 kq config set topic test-2 retention.ms=0
 kq topic alter test-2 --config retention.ms=1
 kq topic create short -c retention.ms=500
 kq kafka-configs.sh --bootstrap-server localhost:9092 --alter --entity-type topics --entity-name test-2 --add-config retention.ms=10
-kq topic alter prices --partitions 4
+kq topic alter prices --partitions 4 --yes
 kq topic purge prices --all --yes
 kq compact prices # varies
 kq topic alter -r '__scratch-.*' --config retention.ms=5000

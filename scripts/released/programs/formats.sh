@@ -1,8 +1,8 @@
 # The bytes that produce reads and consume prints.
 broker localhost:9092
 typescript write_inputs.js
-kq topic create emails; orders | kq produce orders -i ndjson
-kq produce odd -i ndjson escaped.ndjson -z lz4
+kq topic create emails; orders | kq produce orders -i ndjson --yes
+kq produce odd -i ndjson escaped.ndjson -z lz4 --yes
 kq produce bytes -f '%V{big32}%v' sized.bin
 kq produce docs docs.json -z zstd
 kq produce avro --schema doc.avsc docs.json

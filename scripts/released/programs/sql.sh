@@ -1,6 +1,6 @@
 # Queries, and the tables of a SQL server.
 broker localhost:9092
-orders | kq produce orders -i ndjson
+orders | kq produce orders -i ndjson --yes
 kq sql "select region, count(*) as n, round(sum(amount)) as total from orders group by region order by 1" --until-end -o csv
 kq sql "select id, cast(round(amount) as string) as s, round(amount) % 2 as m from orders order by id limit 3" --until-end -o ndjson
 kq sql "select from_unixtime(round(amount * 1000)) as t from orders order by id limit 2" --until-end -o csv

@@ -1,7 +1,7 @@
 # The stream processing guide: run, query, restart and reset an application. One partition of orders stays quiet.
 broker localhost:9092
 kq topic create lines counts totals && kq topic create orders -p 2
-echo 'hello kq hello' | kq produce lines; orders | kq produce orders -p 0 -i ndjson
+echo 'hello kq hello' | kq produce lines; orders | kq produce orders -p 0 -i ndjson --yes
 background first streams run words.js
 eventually 'hello.*2' kq streams state words counts hello
 kq streams status words -o json # varies

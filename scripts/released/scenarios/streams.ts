@@ -30,7 +30,7 @@ export const streams: Scenario = {
     const kq = run.cli("-b", address);
     await kq.values("streams state words counts");
     // With an empty changelog, the counts can only come from the state directory.
-    await kq.ok(`config set topic ${CHANGELOG} cleanup.policy=delete`);
+    await kq.ok(`config set topic ${CHANGELOG} cleanup.policy=delete --yes`);
     await kq.ok(`topic purge ${CHANGELOG} --before latest --yes`);
     await kq.ok(`config set topic ${CHANGELOG} cleanup.policy=compact`);
 

@@ -47,7 +47,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     changes: ["TOPIC"],
   }],
   ["topic alter", {
-    switches: ["dry-run"],
+    switches: ["dry-run", "yes"],
     values: ["partitions", "config", "delete-config"],
     changes: ["TOPIC"],
   }],
@@ -66,12 +66,12 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   ["produce", { values: ["input", "encode"], changes: ["TOPIC"] }],
   ["config get", { switches: ["all"] }],
   ["config set", {
-    switches: ["dry-run"],
+    switches: ["dry-run", "yes"],
     values: ["unset"],
     changes: ["topic", "TOPIC", "SETTING"],
   }],
   ["config unset", {
-    switches: ["dry-run"],
+    switches: ["dry-run", "yes"],
     changes: ["topic", "TOPIC", "KEY"],
   }],
   ["consume", {
@@ -85,7 +85,14 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   ["group list", { switches: ["lag"], values: ["topic"] }],
   ["group describe", { switches: ["state", "history"], values: ["sample"] }],
   ["offset reset", {
-    switches: ["all-topics", "to-earliest", "to-latest", "live", "execute"],
+    switches: [
+      "all-topics",
+      "to-earliest",
+      "to-latest",
+      "live",
+      "execute",
+      "force",
+    ],
     values: ["topic", "to-offset", "to-datetime", "shift-by"],
     writesBy: "execute",
   }],
@@ -99,7 +106,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     changes: ["GROUP"],
   }],
   ["queue redrive", {
-    switches: ["dry-run", "untracked"],
+    switches: ["dry-run", "untracked", "yes"],
     values: ["group", "offset", "to"],
     readsBy: "dry-run",
   }],

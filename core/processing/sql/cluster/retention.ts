@@ -1,6 +1,7 @@
 // The retention of a query's output topic. Records keep their timestamps, so a topic with a
 // shorter retention or compaction lag than its input loses replayed history at once.
 
+import { commandLine } from "../../../platform/base/command_call.ts";
 import { type QueryPlan, sourcesOf } from "../plan/query_plan.ts";
 import type { Source } from "../plan/source.ts";
 import type { SqlCluster, TopicConfigs } from "./cluster.ts";
@@ -105,8 +106,11 @@ export async function retentionWarning(
   }
   return outgrowsInput
     ? `topic ${topic} grows without limit, because its input is compacted and keeps records of any age: ` +
-      `to keep only 7 days, run kq config set topic ${topic} retention.ms=${
-        LIMITS["retention.ms"]
+      `to keep only 7 days, run ${
+        commandLine({
+          command: "config set",
+          args: ["topic", topic, `retention.ms=${LIMITS["retention.ms"]}`],
+        })
       }`
     : null;
 }

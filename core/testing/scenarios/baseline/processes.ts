@@ -92,7 +92,9 @@ function nodes(site: Site): RunningProcess {
         `config set group ${name}-share share.auto.offset.reset=by_duration:PT${number}H`,
       );
       await site.kq(`consume ${name} --share -g ${name}-share -n 1`);
-      await site.kq(`topic alter ${name} -p 2 -c retention.ms=${10 * number}`);
+      await site.kq(
+        `topic alter ${name} -p 2 -c retention.ms=${10 * number} --yes`,
+      );
       await site.kq(
         `acl add ${name} read --topic ${name} --host ${hostOf(name)}`,
       );

@@ -113,7 +113,7 @@ export const ACTIONS = {
     await rejectJob(world, "dlq.jobs");
     const isDone = await written(
       a,
-      () => succeeds(a, `queue redrive dlq.jobs --to ${TOPIC}`),
+      () => succeeds(a, `queue redrive dlq.jobs --to ${TOPIC} --yes`),
     );
     const waiting = await a.kq("queue redrive dlq.jobs --dry-run -o ndjson");
     equal(waiting.length, isDone ? 0 : 1);

@@ -36,7 +36,7 @@ class Subject {
       timestamp = Math.floor(nowMs) - 2 * SHORT_RETENTION_MS;
     await this.site.write(this.name, [
       JSON.stringify({ value: `old-${value}`, timestamp }),
-    ], "-i ndjson");
+    ], "-i ndjson --yes");
     this.partitions = [[`old-${value}`]];
   }
 
@@ -97,7 +97,7 @@ const EVENTS: Record<string, Event> = {
     topic.partitions = topic.partitions.map(() => []);
   },
   async retention(topic) {
-    await topic.alter(`-c retention.ms=${SHORT_RETENTION_MS}`);
+    await topic.alter(`-c retention.ms=${SHORT_RETENTION_MS} --yes`);
     topic.partitions[0] = topic.partitions[0].filter((value) =>
       !value.startsWith("old-")
     );

@@ -33,6 +33,7 @@ import type {
 } from "./target.ts";
 import {
   createTopic,
+  expiryHarms,
   planCreation,
   requireCreate,
   type TopicCreation,
@@ -66,6 +67,8 @@ import { pauseAutoCreation } from "../../inventory/prepare_restore.ts";
 import { hasName, isDenied } from "../../inventory/read_errors.ts";
 import { checkDiskSpace } from "./disk_space.ts";
 import { checkNodeAccess } from "./node_access.ts";
+import { revivedAccessHarms } from "./revived_access.ts";
+import type { Harm } from "../../cli/harm.ts";
 import { warnOfSchemas } from "./schema_check.ts";
 import {
   type NotChecked,
@@ -111,8 +114,8 @@ export class Restore {
     readonly topics: readonly PlannedTopic[],
     /** With the names of the target, and the offsets of the snapshot. */
     readonly offsets: readonly GroupOffset[],
-    /** Whether the plan has warned of full disks, or of nodes that may be locked out. */
-    readonly isRisky: boolean,
+    /** The plan has warned of these. */
+    readonly harms: readonly Harm[],
   ) {}
 
   /** Changes nothing. @throws {ExitError} If a topic exists or is invalid, a group has members, required space is missing, or ACLs would lock out the nodes. */
@@ -156,11 +159,23 @@ export class Restore {
     if (!isFinishing) {
       await retrying(job, () => checkGroups(job, admin, offsets));
     }
+    const harms: Harm[] = mayLockOut ? ["lock out the nodes"] : [];
+    if (options.restoresAccess) {
+      harms.push(
+        ...await retrying(
+          job,
+          () => revivedAccessHarms(job, admin, snapshot, planned),
+        ),
+      );
+    }
+    const unpaced = new Map(snapshot.topics.map((each) => [each.name, each]));
     const creations = new Map<string, TopicCreation>();
     await mapConcurrently(planned, REQUESTS_AT_ONCE, async (topic) => {
       if (topic.action === "done") return;
       const creation = await planCreation(job, admin, target, topic, options);
       creations.set(topic.name, creation);
+      const source = unpaced.get(topic.source.name)!;
+      harms.push(...await expiryHarms(job, { ...topic, source }, creation));
     });
     const mayFillDisks = await checkDiskSpace(
       job,
@@ -171,6 +186,7 @@ export class Restore {
       })),
       options.requiresSpace,
     );
+    if (mayFillDisks) harms.push("fill the disks");
     await target.planTiering?.(
       planned.filter(({ name }) =>
         isCopiedToTier(creations.get(name)?.settings ?? {})
@@ -186,7 +202,7 @@ export class Restore {
       creations,
       planned,
       offsets,
-      mayLockOut || mayFillDisks,
+      harms,
     );
   }
 

@@ -19,7 +19,7 @@ orders() {
 put() {
   local topic=t$BASHPID-$RANDOM code=0
   kq topic create "$topic" </dev/null >&2
-  kq produce "$topic" "$@" || code=$?
+  kq produce "$topic" --yes "$@" || code=$?
   kq consume "$topic" --until-end --isolation-level read_committed -f '%K %k|%V %v|%h{%k=%v;}\n' </dev/null
   return $code
 }

@@ -209,7 +209,7 @@ export const clientRemedies: readonly Remedy[] = [
       await site.kq(
         "offset reset billing --topic history --to-earliest --execute",
       );
-      await site.kq("produce history -i ndjson", {
+      await site.kq("produce history -i ndjson --yes", {
         stdin: '{"timestamp": 1000000000000, "value": "old"}',
       });
       await site.sleep(6 * MINUTE_MS);

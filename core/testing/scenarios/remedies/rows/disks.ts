@@ -106,7 +106,7 @@ function fullDisk(
 
 const PURGE = "kq topic purge clicks --all --yes";
 const PURGE_OLD = "kq topic purge clicks --before @-1h --yes";
-const RETAIN = "kq config set topic clicks retention.ms=1h";
+const RETAIN = "kq config set topic clicks retention.ms=1h --yes";
 
 export const diskRemedies: readonly Remedy[] = [
   fullDisk("all disks are full: purge", PURGE, { runsOn: "both" }),
@@ -328,7 +328,7 @@ export const diskRemedies: readonly Remedy[] = [
     name: "the active segment is not compacted",
     sections: [GROWING],
     run: async (site, operator) => {
-      await site.kq("config set topic orders cleanup.policy=compact");
+      await site.kq("config set topic orders cleanup.policy=compact --yes");
       await site.kq("produce orders --key same", {
         stdin: `${VALUE}\n`.repeat(40),
       });

@@ -126,6 +126,31 @@ export const ACL_CONFLICTS: readonly Conflict[] = [
     "--producer takes only --topic: run another command for other resources and operations",
   ),
   conflict(
+    (line) =>
+      line.has("--cluster") &&
+      (line.has("--prefix") ||
+        line.values("--resource-pattern-type").some((type) =>
+          /^prefixed$/i.test(type)
+        )),
+    "Kafka ignores --cluster with a prefixed pattern, and kq would apply it: omit --cluster, or run another command for the cluster",
+  ),
+  conflict(
+    (line) => line.has("--add", "--remove") && line.has("--principal"),
+    "in Kafka, --principal only filters a list: use --allow-principal or --deny-principal",
+  ),
+  conflict(
+    (line) =>
+      line.values(
+        "--allow-principal",
+        "--deny-principal",
+        "--group",
+        "--delegation-token",
+        "--user-principal",
+      )
+        .some((name) => name !== name.trim()),
+    "Kafka drops the spaces around a name, and kq keeps them: remove the spaces",
+  ),
+  conflict(
     (line) => !line.has("--operation", "--producer") && line.args.length === 0,
     "without --operation, Kafka removes only the ACL for the operation All, and kq those for every operation: add --operation All, or name the operations",
     ["acl remove"],

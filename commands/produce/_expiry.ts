@@ -1,0 +1,86 @@
+// Stops a load at the first record that the topic's retention would delete at once.
+
+import { MINUTE_MS } from "../../core/platform/base/units.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
+import { confirmHarms, type HarmFlags } from "../../core/tools/cli/harm.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
+import { configsToCheck } from "../../core/tools/topics/configs_to_check.ts";
+
+/** A younger record costs no lookup, so a pipe of live records needs no more than Write. */
+const AGE_MIN_MS = MINUTE_MS;
+
+export class ExpiryCheck {
+  readonly #context: CommandContext;
+  readonly #config: Map<string, string>;
+  readonly #flags: HarmFlags & { readonly topic: string };
+  /** Records with an earlier timestamp need `confirm`. */
+  #limitMs: number;
+  /** `null` if it cannot be read, and `undefined` before the lookup. */
+  #retentionMs: number | null | undefined;
+
+  constructor(
+    context: CommandContext,
+    config: Map<string, string>,
+    flags: HarmFlags & { readonly topic: string },
+  ) {
+    this.#context = context;
+    this.#config = config;
+    this.#flags = flags;
+    this.#limitMs = flags.yes ? 0 : context.host.clock.wallMs() - AGE_MIN_MS;
+  }
+
+  /** Whether `confirm` must run before this record is sent. Afterwards, it is false for that record. */
+  isSuspect(timestampMs: number | undefined): timestampMs is number {
+    // A record without a timestamp (-1) expires by the time of its write.
+    return timestampMs !== undefined && timestampMs >= 0 &&
+      timestampMs < this.#limitMs;
+  }
+
+  /** @throws If the record may expire at once, and the user does not accept that. */
+  async confirm(timestampMs: number, place: string): Promise<void> {
+    const context = this.#context, { topic } = this.#flags;
+    if (this.#retentionMs === undefined) {
+      this.#retentionMs = await this.#readRetentionMs();
+    }
+    if (this.#retentionMs !== null) {
+      this.#limitMs = context.host.clock.wallMs() - this.#retentionMs;
+      if (timestampMs >= this.#limitMs) return;
+      context.note(
+        `warning: ${place} has the timestamp ${formatMoment(timestampMs)}, ` +
+          `which is past retention.ms=${this.#retentionMs} of ${topic}: to keep such records, raise that setting first`,
+      );
+    }
+    await confirmHarms(
+      context,
+      this.#flags,
+      { found: ["write records that expire at once"], flag: "yes" },
+      `${place} was not sent`,
+    );
+    this.#limitMs = 0;
+  }
+
+  /** Infinity if the topic does not delete records by their own timestamps. */
+  async #readRetentionMs(): Promise<number | null> {
+    const [described] = await withAdminOf(
+      this.#context,
+      this.#config,
+      (admin) =>
+        configsToCheck(
+          this.#context,
+          admin,
+          [this.#flags.topic],
+          "whether old records expire at once",
+        ),
+    );
+    const settings = new Map(
+      described?.entries.map(({ name, value }) => [name, value]),
+    );
+    if (!settings.has("retention.ms")) return null;
+    const retentionMs = Number(settings.get("retention.ms"));
+    const expires = retentionMs >= 0 &&
+      settings.get("cleanup.policy")?.includes("delete") &&
+      settings.get("message.timestamp.type") !== "LogAppendTime";
+    return expires ? retentionMs : Infinity;
+  }
+}
