@@ -20,7 +20,7 @@ from pathlib import Path
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-SMALL_SEGMENTS = {"segment.bytes": "1048576"}
+SMALL_SEGMENTS = {"segment.bytes": "262144"}
 PARTITIONS = (0, 1)
 TIMEOUT_SECONDS = 600
 is_cut = threading.Event()
@@ -92,13 +92,13 @@ class Broker:
             self.create(topic, SMALL_SEGMENTS)
         self.create("cached", {"write.caching": "true"})
         writers = [
-            self.write_records("large", 250),
+            self.write_records("large", 200),
             self.write_records("small", 20),
             self.write_records("cached", 20),
             self.write_transactions("transactions"),
             self.commit_offsets(),
         ]
-        for writer in writers * 10:
+        for writer in writers * 3:
             next(writer)
         return writers
 

@@ -6,6 +6,8 @@ python=$(installer 'pythonWith("confluent-kafka-2.16.1", ["confluent-kafka==2.16
 built executable
 unpack_guest
 cp "$common/executable" guest/usr/local/bin/kq
+# Unpacking takes minutes under emulation.
+chroot guest env -i HOME=/root PATH=/usr/local/bin:/usr/bin kq version >/dev/null 2>&1 || :
 mkdir guest/ext4 guest/xfs
 truncate -s 2G guest/xfs.img
 quietly chroot guest mkfs.xfs /xfs.img
@@ -21,7 +23,8 @@ power_on() {
 
 # start NAME SETTING…: starts a broker, and does not wait for it.
 start() {
-  guest "kq broker start $(printf -- '--override %s ' "${@:2}") >/var/log/guest/$1 2>&1 </dev/null & echo \$! >>/run/brokers"
+  local settings=(offsets.topic.num.partitions=2 transaction.state.log.num.partitions=2 "${@:2}")
+  guest "kq broker start $(printf -- '--override %s ' "${settings[@]}") >/var/log/guest/$1 2>&1 </dev/null & echo \$! >>/run/brokers"
   started+=("$1")
 }
 
@@ -41,8 +44,7 @@ start_three_nodes() {
     start "$1-$id" "log.dirs=/$1/node-$id" node.id=$id process.roles=broker,controller controller.listener.names=CONTROLLER \
       controller.quorum.voters=1@127.0.0.1:9001,2@127.0.0.1:9002,3@127.0.0.1:9003 \
       listeners=PLAINTEXT://:$((port + id)),CONTROLLER://127.0.0.1:900$id advertised.listeners=PLAINTEXT://127.0.0.1:$((port + id)) \
-      default.replication.factor=3 min.insync.replicas=2 offsets.topic.num.partitions=2 transaction.state.log.num.partitions=2 \
-      controller.quorum.fetch.timeout.ms=30000 broker.session.timeout.ms=60000
+      default.replication.factor=3 min.insync.replicas=2 controller.quorum.fetch.timeout.ms=30000 broker.session.timeout.ms=60000
   done
   clusters+=("three-nodes-$1=127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2)),127.0.0.1:$((port + 3))")
 }
