@@ -17,7 +17,8 @@ export default withBackupSource(command({
 
     A condition compares key, value, header.NAME, their JSON fields (value.items[0].sku), partition,
     offset or timestamp with == != < <= > >= contains, combined by and, or, not. Quote a number to
-    compare it as text: key == 1.1 also matches 1.10, key == "1.1" does not.
+    compare it as text: key == 1.1 also matches 1.10, key == "1.1" does not. contains finds text as --grep
+    does, and in an array a whole item.
 
     A search decodes keys and values that have a schema, and fails if it cannot. It prints the stored
     bytes, unless you pass --decode.

@@ -9,7 +9,7 @@
 //   step      = "." NAME / "[" (NUMBER / TEXT) "]"
 //
 // A field alone tests for its presence. A missing field matches no comparison except
-// `!=`.
+// `!=`. `contains` finds a text as `--grep` does; in an array, it finds a whole item.
 
 import { didYouMean } from "../../../platform/config/did_you_mean.ts";
 import { momentOf } from "./offset_expression.ts";
@@ -18,6 +18,7 @@ import {
   FIELDS,
   type RecordFields,
 } from "../formats/record_fields.ts";
+import { TextSearch } from "../formats/text_search.ts";
 import { UsageError } from "../usage_error.ts";
 
 export type Condition = (record: RecordFields) => boolean;
@@ -25,6 +26,7 @@ export type Condition = (record: RecordFields) => boolean;
 /** A literal's source text and its value. */
 interface Literal {
   readonly text: string;
+  readonly isQuoted?: boolean;
   readonly value: string | number | bigint | boolean | null;
 }
 
@@ -35,15 +37,13 @@ const COMPARISONS: Readonly<Record<string, Comparison>> = {
   "<=": (found, literal) => order(found, literal) <= 0,
   ">": (found, literal) => order(found, literal) > 0,
   ">=": (found, literal) => order(found, literal) >= 0,
-  "contains": (found, literal) =>
-    Array.isArray(found)
-      ? found.some((item) => order(item, literal) === 0)
-      : typeof found === "string" && found.includes(literal.text),
 };
 
-const NAME = /[\p{L}\p{N}_$@-]+/uy;
+const NAME = /[\p{L}\p{M}\p{N}_$@-]+/uy;
 const QUOTED = /"(?:[^"\\]|\\.)*"|'[^']*'/y;
 const LENGTH_MAX = 2000;
+/** A decimal comma or a separator of thousands: which of them is not known. */
+const NUMBER_WITH_COMMA = /^-?\d[\d.]*,[\d.,]*\d$/;
 
 /**
  * @param inspected Gets the fields whose content matters, and not only whether they are null.
@@ -74,6 +74,34 @@ function order(found: unknown, { text, value }: Literal): number {
 
 function isEqual(found: unknown, literal: Literal): boolean {
   return order(found, literal) === 0;
+}
+
+/** Equality for text, whose accents may be composed or not. */
+function isEquivalentTo({ text }: Literal): Comparison {
+  if (!/[\u0080-\uffff]/.test(text)) return isEqual;
+  const composed = text.normalize();
+  return (found) => typeof found === "string" && found.normalize() === composed;
+}
+
+function containing(literal: Literal): Comparison {
+  const search = new TextSearch(literal.text);
+  const isIn = (found: unknown): boolean => {
+    // JSON may be nested too deeply for recursion.
+    for (const open = [found]; open.length > 0;) {
+      const next = open.pop();
+      if (next instanceof Object) {
+        for (const entry of Object.entries(next)) {
+          if (!Array.isArray(next)) open.push(entry[0]);
+          open.push(entry[1]);
+        }
+      } else if (next !== null && search.isInString(`${next}`)) return true;
+    }
+    return false;
+  };
+  const isItem = (item: unknown): boolean =>
+    item instanceof Object ? isIn(item) : isEqual(item, literal) ||
+      (typeof item === "string" && search.equals(item));
+  return (found) => Array.isArray(found) ? found.some(isItem) : isIn(found);
 }
 
 /** Equality for identifiers: the strings "1000", "1000.0" and "1e3" are different keys. */
@@ -134,8 +162,21 @@ class Parser {
     }
     const literal = this.#literal(field === "timestamp");
     if (literal.value !== null) this.inspected.add(field);
-    const fits = COMPARISONS[operator] ??
-      (field === "key" || field === "header" ? isIdentical : isEqual);
+    const mayBeNumber = operator in COMPARISONS ||
+      (operator !== "contains" && path.length > (field === "header" ? 1 : 0));
+    if (
+      mayBeNumber && !literal.isQuoted && NUMBER_WITH_COMMA.test(literal.text)
+    ) {
+      throw new UsageError(
+        `--where: ${literal.text} is not a number: write it as 1234.5, or quote it to compare text`,
+      );
+    }
+    const fits = operator === "contains"
+      ? containing(literal)
+      : COMPARISONS[operator] ??
+        (field === "key" || field === "header"
+          ? isIdentical
+          : isEquivalentTo(literal));
     const wanted = operator !== "!=";
     return (record) =>
       record.atOrOmitted(field, path).some((found) => fits(found, literal)) ===
@@ -178,7 +219,7 @@ class Parser {
     if (isTime) {
       return { text, value: momentOf("--where timestamp", text, this.nowMs) };
     }
-    if (quoted !== null) return { text, value: text };
+    if (quoted !== null) return { text, isQuoted: true, value: text };
     const isKeyword = ["true", "false", "null"].includes(text);
     return {
       text,

@@ -83,6 +83,41 @@ Deno.test("conditions distinguish null, empty and non-JSON values", () => {
   ok(holds("value.a == 1", '\0\0\0\0\x07{"a":1}'));
 });
 
+Deno.test("contains finds what --grep finds", () => {
+  for (
+    const name of ["Müller", "MÜLLER", "Mu\u0308ller", String.raw`M\u00fcller`]
+  ) {
+    const value = `{"who":{"name":"${name}","id":4711},"all":["${name}"]}`;
+    for (const text of ["Müller", "mu\u0308ller"]) {
+      for (
+        const field of ["value", "value.who", "value.who.name", "value.all"]
+      ) {
+        ok(holds(`${field} contains ${text}`, value), `${field}: ${value}`);
+        ok(!holds(`${field} contains Möller`, value));
+      }
+    }
+    ok(holds("value.who.id contains 71", value));
+    ok(!holds("value.all contains ller", value));
+    equal(holds("value.who.name == Mu\u0308ller", value), name !== "MÜLLER");
+  }
+  ok(
+    holds(
+      "value.a contains x",
+      `{"a":${"[".repeat(1e5)}"x"${"]".repeat(1e5)}}`,
+    ),
+  );
+});
+
+Deno.test("a number with a comma is an error, and text with one is not", () => {
+  for (
+    const text of ["value.sum >= 100,5", "value.sum == 1,000", "key < 1.000,5"]
+  ) {
+    throws(() => holds(text), /is not a number: write it as 1234\.5, or quote/);
+  }
+  ok(holds("value.a == '100,5' and value.a contains 0,5", '{"a":"100,5"}'));
+  ok(holds("value == 1,5", "1,5"));
+});
+
 Deno.test("a syntax error in a condition is reported with its position", () => {
   throws(() => holds("value.id =="), /at column 12, got the end/);
   throws(() => holds("valeu.id == 1"), /no field "valeu".*value/);

@@ -1,5 +1,5 @@
-// Finds a text in records, ignoring case. Bytes are decoded only if they contain the
-// longest ASCII part of the text, which Horspool's algorithm looks for.
+// Finds a text in records, ignoring case and whether accents are composed. Bytes are decoded only
+// if they contain the longest ASCII part of the text, which Horspool's algorithm looks for.
 //
 // In JSON, the text also matches the characters that escapes stand for: Python writes `ü` as
 // `\u00fc`, PHP writes `/` as `\/`, and Go and .NET escape ASCII characters such as `&` and `+`.
@@ -18,12 +18,14 @@ const LOWER_CASE = Uint8Array.from(
 const BACKSLASH = 0x5c;
 /** An object, an array or a string, possibly after a schema id. */
 const JSON_START = /^(?:\0[^]{1,4}?)?\s*[[{"]/;
-const JSON_ESCAPES = /(?:\\(?:u[\da-fA-F]{4}|["\\/bfnrt]))+/g;
+/** The repetition is bounded, because each one takes space on the stack. */
+const JSON_ESCAPES = /(?:\\(?:u[\da-fA-F]{4}|["\\/bfnrt])){1,1000}/g;
 /** The characters that have an escape other than `\u`. */
 const SHORTLY_ESCAPED = /["\\/\b\f\n\r\t]/;
 
 export class TextSearch {
   readonly #text: string;
+  readonly #isAscii: boolean;
   readonly #part: Uint8Array;
   /** How far the search may advance, by the last byte of its window. */
   readonly #steps: Int32Array;
@@ -31,7 +33,8 @@ export class TextSearch {
   readonly #escapeStart: string;
 
   constructor(text: string) {
-    this.#text = text.toLowerCase();
+    this.#text = text.toLowerCase().normalize();
+    this.#isAscii = !/[\u0080-\uffff]/.test(this.#text);
     const part = this.#part = encodeUtf8(
       this.#text.split(NOT_ONLY_ASCII).reduce((a, b) =>
         b.length > a.length ? b : a
@@ -56,8 +59,20 @@ export class TextSearch {
     return false;
   }
 
+  /** Whether a string contains the text, as `isIn` decides for its bytes. */
+  isInString(text: string): boolean {
+    return this.#isInText(text) || this.#isInJson(text);
+  }
+
+  /** Whether a string is the text. */
+  equals(text: string): boolean {
+    return text.toLowerCase().normalize() === this.#text;
+  }
+
   #isInText(text: string): boolean {
-    return text.toLowerCase().includes(this.#text);
+    const lower = text.toLowerCase();
+    return lower.includes(this.#text) ||
+      (!this.#isAscii && lower.normalize().includes(this.#text));
   }
 
   #isInBytes(bytes: Uint8Array | null): boolean {
@@ -65,11 +80,11 @@ export class TextSearch {
     const isStored = this.#hasPart(bytes) &&
       (this.#part.length === this.#text.length ||
         this.#isInText(decodeUtf8Lossy(bytes)));
-    return isStored || (bytes.includes(BACKSLASH) && this.#isInJson(bytes));
+    return isStored ||
+      (bytes.includes(BACKSLASH) && this.#isInJson(decodeUtf8Lossy(bytes)));
   }
 
-  #isInJson(bytes: Uint8Array): boolean {
-    const text = decodeUtf8Lossy(bytes);
+  #isInJson(text: string): boolean {
     return text.includes(this.#escapeStart) && JSON_START.test(text) &&
       this.#isInText(
         text.replace(JSON_ESCAPES, (escapes) => JSON.parse(`"${escapes}"`)),

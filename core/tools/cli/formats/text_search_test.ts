@@ -30,6 +30,10 @@ Deno.test("a search finds text that JSON has escaped, in the key, the value and 
     [raw`["a\tb"]`, "a\tb", true],
     [raw`{"path": "C:\\new"}`, raw`C:\new`, true],
     ["\0\0\0\0\x07" + raw`{"name": "J\u00fcrgen"}`, "Jürgen", true],
+    ['"Ju\u0308rgen"', "Jürgen", true],
+    ['"Jürgen"', "Ju\u0308rgen", true],
+    [raw`"Ju\u0308rgen"`, "Jürgen", true],
+    [`"${raw`\u0000`.repeat(999)}${raw`\ud83d\ude00`}"`, "😀", true],
     // An escaped backslash starts no escape, and other text has no escapes.
     [raw`{"name": "J\\u00fcrgen"}`, "Jürgen", false],
     [raw`J\u00fcrgen`, "Jürgen", false],
@@ -45,4 +49,9 @@ Deno.test("a search finds text that JSON has escaped, in the key, the value and 
       equal(search.isIn({ ...EMPTY, ...part }), isFound, `${text}: ${stored}`);
     }
   }
+});
+
+Deno.test("a search passes millions of consecutive escapes", () => {
+  const value = encodeUtf8(`"${String.raw`\u0000`.repeat(1_500_000)}\\u00fc"`);
+  equal(new TextSearch("ü").isIn({ ...EMPTY, value }), true);
 });
