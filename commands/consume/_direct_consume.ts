@@ -28,12 +28,6 @@ import type { ReadJob } from "./_read_job.ts";
 
 /** Without a group, no poll interval limits the time for printing them. */
 const POLL_RECORDS = 6000;
-const MERGE_SETTINGS = [
-  // A merge holds a fetch of every partition at once. A larger batch still arrives whole.
-  ["max.partition.fetch.bytes", "65536"],
-  // A fetch that waits at the end of one partition keeps the next partition's from being sent.
-  ["fetch.max.wait.ms", "5"],
-] as const;
 
 /** @returns The exit code. */
 export async function readDirectly(
@@ -57,13 +51,13 @@ export async function readDirectly(
     config.set("max.poll.records", `${Math.min(POLL_RECORDS, neededCount)}`);
   }
   const isByTime = flags["by-time"];
-  for (const [key, value] of isByTime ? MERGE_SETTINGS : []) {
-    if (!config.has(key)) config.set(key, value);
+  // A fetch that waits at the end of one partition keeps the next partition's from being sent.
+  if (isByTime && !config.has("fetch.max.wait.ms")) {
+    config.set("fetch.max.wait.ms", "5");
   }
   const consumer = createConsumer(context.host, config, {
     ...IN_PLACE,
-    // A merge keeps records from one poll to the next.
-    isBulk: !isByTime,
+    takesWholeBatches: true,
   });
   const saying = <T>(use: () => Promise<T>) =>
     lookingUp(context, consumer.cluster, use);

@@ -30,7 +30,7 @@ import { Turn } from "../../core/platform/host/turns.ts";
 import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
 import { ByTime } from "./_by_time.ts";
 import { ChunkCursor } from "./_chunk_cursor.ts";
-import type { TimeRange } from "./_time_range.ts";
+import { isWithin, type TimeRange } from "./_time_range.ts";
 
 interface ReadingLoop {
   readonly consumer: Consumer;
@@ -94,7 +94,8 @@ async function printAll(
     readings,
     readerOptions(context, loop.limits),
   );
-  const byTime = loop.isByTime ? new ByTime(consumer, reader, readings) : null;
+  const byTime = loop.isByTime ? new ByTime(consumer, reader, loop) : null;
+  const isDone = () => reader.isDone && !byTime?.isHolding;
   let leftCount = countMax;
   let readCount = 0;
   const offsetCount = reader.leftCount;
@@ -109,18 +110,19 @@ async function printAll(
   while (!interrupted.aborted) {
     const change = changes?.take() ?? null;
     if (change !== null) follow(change, consumer, reader);
-    if (reader.isDone && changes === null) break;
+    if (isDone() && changes === null) break;
     if (leftCount <= 0 || loop.search?.isSpent) break;
     const waitMs = lastMs + idleMs - host.clock.monotonicMs();
     // All topics of a pattern may be gone for now.
-    if (reader.isDone) await sleep(host.clock, NO_TOPICS_MS);
-    const chunks = await (byTime ?? reader).poll(waitMs);
+    if (isDone()) await sleep(host.clock, NO_TOPICS_MS);
+    const polled = await reader.poll(waitMs);
+    const chunks = byTime ? await byTime.merge(polled, leftCount) : polled;
     const polledMs = host.clock.monotonicMs();
     for (const chunk of chunks) {
-      leftCount -= await print(chunk, loop, leftCount, byTime);
-      readCount += chunk.records.length;
+      leftCount -= await print(chunk, loop, leftCount);
     }
-    if (chunks.length > 0) {
+    for (const chunk of polled) readCount += chunk.records.length;
+    if (polled.length + chunks.length > 0) {
       await out.send();
       useNativeCodecs(readCount);
       progress.update(readCount, shareDone);
@@ -133,7 +135,7 @@ async function printAll(
     // Waiting for the reader of the output is not idle time.
     lastMs += host.clock.monotonicMs() - polledMs;
     out.checkReader();
-    if (reader.isDone && changes === null) break;
+    if (isDone() && changes === null) break;
     if (host.clock.monotonicMs() >= lastMs + idleMs) {
       progress.end();
       await printer.end();
@@ -179,19 +181,15 @@ async function print(
   chunk: RecordChunk,
   { printer, times, search, decoder }: ReadingLoop,
   countMax: number,
-  byTime: ByTime | null,
 ): Promise<number> {
   const { records } = chunk;
   const cursor = new ChunkCursor(chunk);
-  let count = 0, index = 0;
-  for (; index < records.length; index++) {
+  let count = 0;
+  for (let index = 0; index < records.length; index++) {
     if (count >= countMax || search?.isSpent) break;
-    if (times !== null) {
-      const { timestampMs } = records[index];
-      if (timestampMs < times.sinceMs || timestampMs >= times.untilMs) {
-        search?.skip();
-        continue;
-      }
+    if (times !== null && !isWithin(times, records[index].timestampMs)) {
+      search?.skip();
+      continue;
     }
     let printed = cursor.at(index);
     const encoded = printed;
@@ -207,6 +205,5 @@ async function print(
     if (wait !== undefined) await wait;
     count++;
   }
-  byTime?.noteScanned(chunk, index);
   return count;
 }

@@ -2,8 +2,8 @@
 
 import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import {
+  detached,
   type PrintedRecord,
-  withContent,
 } from "../../core/tools/cli/formats/printed_record.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import type { Output } from "../../core/tools/cli/output.ts";
@@ -48,16 +48,4 @@ export function newestPrinter(
 function byAge(a: PrintedRecord, b: PrintedRecord): number {
   return a.timestampMs - b.timestampMs || a.offset - b.offset ||
     a.partition - b.partition || a.topic.localeCompare(b.topic);
-}
-
-/** A record's bytes are views of a whole fetch response, which must not be kept. */
-function detached(record: PrintedRecord): PrintedRecord {
-  const copy = (bytes: Uint8Array | null) => bytes && new Uint8Array(bytes);
-  return {
-    ...withContent(record, copy(record.key), copy(record.value)),
-    headers: record.headers.map(({ key, value }) => ({
-      key,
-      value: copy(value),
-    })),
-  };
 }

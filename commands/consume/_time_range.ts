@@ -15,6 +15,11 @@ export interface TimeRange {
   readonly untilMs: number;
 }
 
+/** Whether a range has a timestamp. */
+export function isWithin(range: TimeRange, timestampMs: number): boolean {
+  return timestampMs >= range.sinceMs && timestampMs < range.untilMs;
+}
+
 /** A start time may be this far ahead without a warning, because clocks differ. */
 const CLOCK_SKEW_MS = 60_000;
 

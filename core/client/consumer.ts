@@ -433,6 +433,7 @@ export class Consumer {
       const { chunks, hasMoved } = takeRecords(positions, {
         first: this.#turn++,
         countMax: this.#loop.isRunning ? 1 : this.#settings.pollRecordsMax,
+        takesWholeBatches: this.#settings.takesWholeBatches,
       });
       const nextMs = this.#pump();
       if (chunks.length > 0 || hasMoved || this.#isWoken) {

@@ -30,6 +30,8 @@ export interface ConsumerSettings {
   /** Not configurable: chooses the fetch sizes that are not set, and reuses memory, so that records are valid only until the next `poll`. */
   readonly isBulk?: boolean;
   readonly pollRecordsMax: number;
+  /** Not configurable: a poll leaves no batch half taken, and also ends after a few MB of unpacked batches. It needs `RecordInPlace`. */
+  readonly takesWholeBatches?: boolean;
   readonly isolationLevel: IsolationLevel;
   readonly offsetReset: OffsetReset;
   /** Whether a position that retention has deleted moves to the log start offset, in spite of `offsetReset`. */
@@ -46,7 +48,8 @@ export interface ConsumerSettings {
 
 /** For kq's own consumers. */
 export interface ConsumerOverrides
-  extends Pick<ConsumerSettings, "readRecord" | "isBulk"> {
+  extends
+    Pick<ConsumerSettings, "readRecord" | "isBulk" | "takesWholeBatches"> {
   /** The library's defaults in place of Java's: no aborted records, and no skip after retention. */
   readonly hasLibraryDefaults?: boolean;
 }
@@ -97,7 +100,7 @@ export interface GroupSettings {
  */
 export function readConsumerSettings(
   texts: ConfigTexts,
-  { readRecord, isBulk = false, hasLibraryDefaults = false }:
+  { readRecord, isBulk = false, takesWholeBatches, hasLibraryDefaults = false }:
     ConsumerOverrides = {},
 ): ConsumerSettings {
   const values = readClientConfig(consumerConfig, texts);
@@ -117,6 +120,7 @@ export function readConsumerSettings(
       : client,
     readRecord,
     isBulk,
+    takesWholeBatches,
     growsFetches: choosesSizes,
     fetchMinBytes: values["fetch.min.bytes"],
     fetchMaxBytes: choosesSizes ? BULK_FETCH_BYTES : values["fetch.max.bytes"],

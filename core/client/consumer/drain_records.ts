@@ -1,7 +1,12 @@
 // Drains fetched records from a consumer's partitions in rotation.
 
+import { MIB } from "../../platform/base/units.ts";
+import { RecordInPlace } from "../../platform/record/record_in_place.ts";
 import type { RecordChunk } from "./fetched_data.ts";
 import type { PartitionPosition } from "./position.ts";
+
+/** A count of records does not limit the memory of large ones, which may be small while compressed. */
+const UNPACKED_BYTES_MAX = 4 * MIB;
 
 /** The result of one round. */
 export interface TakenRecords {
@@ -14,15 +19,21 @@ export interface TakenRecords {
  * Takes at most `countMax` records, and advances the positions past them.
  *
  * @param options `first`: the partition to start with, modulo their number.
+ * `takesWholeBatches`: exceeds the count to finish a batch, which would otherwise stay unpacked until
+ * the partition's next turn.
  * @throws {KafkaError} If the first batch is corrupt; a later corrupt batch is left to
  * the next call, so that the records before it are returned.
  */
 export function takeRecords(
   positions: readonly PartitionPosition[],
-  options: { readonly first: number; readonly countMax: number },
+  options: {
+    readonly first: number;
+    readonly countMax: number;
+    readonly takesWholeBatches?: boolean;
+  },
 ): TakenRecords {
   const chunks: RecordChunk[] = [];
-  let left = options.countMax;
+  let left = options.countMax, unpackedBytes = 0;
   let hasMoved = false;
   for (let i = 0; i < positions.length && left > 0; i++) {
     const position = positions[(options.first + i) % positions.length];
@@ -32,7 +43,7 @@ export function takeRecords(
       const data = position.fetched[0];
       let chunk: RecordChunk | null;
       try {
-        chunk = data.take(left);
+        chunk = data.take(options.takesWholeBatches ? Infinity : left);
       } catch (error) {
         if (chunks.length === 0) throw error;
         return { chunks, hasMoved: true };
@@ -44,6 +55,11 @@ export function takeRecords(
       } else {
         chunks.push(chunk);
         left -= chunk.records.length;
+        const [first] = chunk.records;
+        if (options.takesWholeBatches && first instanceof RecordInPlace) {
+          unpackedBytes += first.bytes.length;
+          if (unpackedBytes >= UNPACKED_BYTES_MAX) left = 0;
+        }
       }
     }
     if (position.offset !== before) hasMoved = true;

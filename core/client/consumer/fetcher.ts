@@ -9,6 +9,7 @@
 
 import { byTopic } from "../../platform/base/by_topic.ts";
 import { backoffMs } from "../../platform/base/backoff.ts";
+import { batchSize } from "../../platform/record/batch_header.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -37,6 +38,8 @@ const FETCH = exchange(fetchRequest, fetchResponse);
 const NAMED_VERSION_MAX = 12;
 /** Longer than a broker waits between two errors of its tiered storage. */
 const UNREADABLE_MS = 5000;
+/** A limited fetch has space for a batch that is this much larger than those so far. */
+const BATCH_MARGIN = 1.25;
 
 type FetchResponse = Infer<typeof fetchResponse>;
 type PartitionResult = FetchResponse["responses"][number]["partitions"][number];
@@ -46,6 +49,8 @@ interface Source {
   readonly session: FetchSession;
   /** The fetch size of each partition. */
   partitionBytes: number;
+  /** The largest batch that has begun a partition's response. */
+  batchBytes: number;
   isBusy: boolean;
   failureCount: number;
   retryAtMs: number;
@@ -139,6 +144,7 @@ export class Fetcher {
       source = {
         session: new FetchSession(),
         partitionBytes: this.#parts.settings.partitionFetchMaxBytes,
+        batchBytes: 0,
         isBusy: false,
         failureCount: 0,
         retryAtMs: 0,
@@ -235,6 +241,11 @@ export class Fetcher {
   #partition(position: PartitionPosition, source: Source): FetchPartition {
     const { watch } = this.#parts;
     const { topic, partition, fetchOffset } = position;
+    // Only the first partition of a response gets a batch that exceeds its size.
+    const limitBytes = Math.max(
+      position.fetchLimitBytes,
+      Math.ceil(BATCH_MARGIN * source.batchBytes),
+    );
     return {
       topic,
       partition,
@@ -242,7 +253,7 @@ export class Fetcher {
       fetchOffset,
       leaderEpoch: watch.partition(position)?.leaderEpoch ?? -1,
       maxBytes: Math.max(
-        Math.min(source.partitionBytes, position.fetchLimitBytes),
+        Math.min(source.partitionBytes, limitBytes),
         position.neededBytes,
       ),
     };
@@ -315,7 +326,7 @@ export class Fetcher {
         if (position.generation !== generation) continue;
         if (position.fetchOffset !== fetchOffset) continue;
         if (partition.errorCode !== 0) fine.delete(before.position);
-        this.#take(before, partition);
+        this.#take(source, before, partition);
       }
     }
     // A partition that the response omits is unchanged.
@@ -347,7 +358,7 @@ export class Fetcher {
     };
   }
 
-  #take(asked: Asked, response: PartitionResult): void {
+  #take(source: Source, asked: Asked, response: PartitionResult): void {
     const { position } = asked;
     const error = errorOfCode(response.errorCode);
     if (error !== null) return this.#rejected(asked, error);
@@ -370,6 +381,10 @@ export class Fetcher {
     const neededBytes = sizeOfCutBatch(response.records);
     if (neededBytes !== null) return this.#enlarge(asked, neededBytes);
     position.neededBytes = 0;
+    source.batchBytes = Math.max(
+      source.batchBytes,
+      batchSize(response.records),
+    );
     if (this.#parts.settings.isBulk) this.#frames.add(response.records.buffer);
     position.add(
       new FetchedData(position, response.records, {

@@ -50,7 +50,7 @@ export class PartitionPosition implements TopicPartition {
   onTransactional: FetchedDataOptions["onTransactional"];
   /** The fetch size if the next batch needs more than usual; else 0. */
   neededBytes = 0;
-  /** Lowers `max.partition.fetch.bytes` for this partition. */
+  /** Lowers `max.partition.fetch.bytes` for this partition, but not below the size of the broker's batches. */
   fetchLimitBytes = Infinity;
   /** When the in-flight request was sent; `null` if there is none. */
   askedAtMs: number | null = null;

@@ -8,6 +8,7 @@ import type { Admin } from "../../client/admin.ts";
 import { createConsumer } from "../../client/consumer.ts";
 import type { IsolationLevel } from "../../client/list_offsets.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import { RecordInPlace } from "../../platform/record/record_in_place.ts";
 import { resolveOffsets } from "../offsets/offsets.ts";
 import type { WaitLimits } from "../connection/wait_reporter.ts";
 import { RangeReader } from "../../client/range_reader.ts";
@@ -67,7 +68,11 @@ export async function startsOfLast(
   const { host, interrupted } = context;
   // A fetch that waits at the end would keep the next one from being sent.
   const quick = new Map([...config, ["fetch.max.wait.ms", "10"]]);
-  const consumer = createConsumer(host, quick);
+  const consumer = createConsumer(host, quick, {
+    isBulk: true,
+    readRecord: RecordInPlace.read,
+    takesWholeBatches: true,
+  });
   const options = readerOptions(context, limits);
   try {
     for (;;) {

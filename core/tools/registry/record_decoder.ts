@@ -117,6 +117,12 @@ export class RecordDecoder {
     return new RecordDecoder(context, new Map(config), flags, patience, local);
   }
 
+  /** The same decoder, with a count of its own. */
+  copy(): RecordDecoder {
+    const { context, config, flags, patience, local } = this;
+    return new RecordDecoder(context, config, flags, patience, local);
+  }
+
   /**
    * @returns A promise only if a schema must be fetched first.
    * @throws {ExitError} If the record cannot be decoded, unless the mode is `auto`.

@@ -50,6 +50,7 @@ const BRACE = 0x7b;
 
 export class RecordSearch {
   readonly #flags: SearchFlags;
+  readonly #nowMs: number;
   readonly #access: SchemaAccess;
   readonly #conditions: readonly Condition[];
   /** Whether a condition depends on the content of the key, and of the value. */
@@ -63,10 +64,12 @@ export class RecordSearch {
   #skippedCount = 0;
   #scannedBytes = 0;
   #foundCount = 0;
+  #lastSizeBytes = 0;
 
   /** @throws {UsageError} If a condition is invalid. */
   constructor(flags: SearchFlags, nowMs: number, access: SchemaAccess) {
     this.#flags = flags;
+    this.#nowMs = nowMs;
     this.#access = access;
     this.#scannedMax = flags["max-scanned"] ?? Infinity;
     const inspected = new Set(flags.grep.length > 0 ? ["key", "value"] : []);
@@ -80,9 +83,30 @@ export class RecordSearch {
     this.#decodesValues = inspected.has("value");
   }
 
+  /** The same search, with counts of its own. */
+  copy(): RecordSearch {
+    return new RecordSearch(this.#flags, this.#nowMs, this.#access);
+  }
+
+  /** How many more records the scan limit allows. */
+  get leftCount(): number {
+    return this.#scannedMax - this.#scannedCount - this.#skippedCount;
+  }
+
   /** True once the scan limit is reached. */
   get isSpent(): boolean {
-    return this.#scannedCount + this.#skippedCount >= this.#scannedMax;
+    return this.leftCount <= 0;
+  }
+
+  /** The size of the record that was tested last. */
+  get lastSizeBytes(): number {
+    return this.#lastSizeBytes;
+  }
+
+  /** Counts a record that a copy of this search has rejected. */
+  countMiss(sizeBytes: number): void {
+    this.#scannedCount++;
+    this.#scannedBytes += sizeBytes;
   }
 
   /** Counts a record toward the scan limit that another filter has excluded. */
@@ -105,7 +129,8 @@ export class RecordSearch {
     const side = this.#encodedSide(shown);
     if (side !== null) return this.#decodeAndFind(side, stored, shown, omitted);
     this.#scannedCount++;
-    this.#scannedBytes += (shown.key?.length ?? 0) + (shown.value?.length ?? 0);
+    this.#lastSizeBytes = (shown.key?.length ?? 0) + (shown.value?.length ?? 0);
+    this.#scannedBytes += this.#lastSizeBytes;
     const fields = new RecordFields(
       shown === stored ? shown : withPlainStrings(shown, stored),
       omitted,

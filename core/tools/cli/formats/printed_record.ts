@@ -1,5 +1,7 @@
 // A record as commands print it, wherever it came from.
 
+import { newBytes } from "../../../platform/base/new_bytes.ts";
+
 export interface PrintedHeader {
   readonly key: string;
   readonly value: Uint8Array | null;
@@ -53,6 +55,25 @@ export function withContent(
     headers,
     decoded,
   };
+}
+
+/** A copy that may be kept. A fetched record's bytes are views of a whole response. */
+export function detached(record: PrintedRecord): PrintedRecord {
+  const copy = withContent(record, copyOf(record.key), copyOf(record.value));
+  return copy.headers.length === 0 ? copy : {
+    ...copy,
+    headers: copy.headers.map(({ key, value }) => ({
+      key,
+      value: copyOf(value),
+    })),
+  };
+}
+
+function copyOf(bytes: Uint8Array | null): Uint8Array | null {
+  if (bytes === null) return null;
+  const copy = newBytes(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 /** A record as commands read it, to be sent. Its bytes are valid until the next one is read. */
