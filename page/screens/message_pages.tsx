@@ -3,7 +3,13 @@
 import { count, moment } from "../format.ts";
 import { Choice, Form, useFields } from "../parts/form.tsx";
 import { link, type Params } from "../place.ts";
-import { type Search, searchOf, startOf } from "./message_search.tsx";
+import type { Output } from "../use_call.ts";
+import {
+  pageSizeOf,
+  type Search,
+  searchOf,
+  startOf,
+} from "./message_search.tsx";
 
 interface Listed {
   readonly partition: number;
@@ -13,6 +19,7 @@ interface Listed {
 
 interface PagesProps {
   readonly params: Params;
+  /** In the order of the list. */
   readonly rows: readonly Listed[];
   /** The `--resume` of the next page, if a limit has stopped the search. */
   readonly next: string | undefined;
@@ -21,8 +28,38 @@ interface PagesProps {
 /** The last note of `kq consume --by-time`, if records are left. */
 export const RESUME_NOTE = /continue with --resume (\S+)/;
 
+/** The note of a list that the page has cut short. */
+export const FULL_NOTE = /^Stopped at 50 MB/;
+
+/** How many of the newest records are shown at first. */
+export const NEWEST_ROWS = 1000;
+
 /** The link to the previous page, by the link to a page. `--resume` only leads forward. */
 const previousPages = new Map<string, string>();
+
+/** Whether the list lacks the end of the command's output. */
+export function isCutShort({ isStopped, notes }: Output<unknown>): boolean {
+  return isStopped || notes.some((note) => FULL_NOTE.test(note));
+}
+
+/** The `--resume` of the next page, if the search has one. */
+export function nextOf(
+  search: Search,
+  found: Output<Listed>,
+): string | undefined {
+  if (!found.rows.length || !isCutShort(found)) {
+    return found.notes.map((note) => RESUME_NOTE.exec(note)?.[1]).find(Boolean);
+  }
+  if (["end", "live"].includes(startOf(search))) return undefined;
+  // A partition without a row continues where this page began.
+  const offsets = new Map([
+    ...[...search.resume.matchAll(/(\d+):(\d+)(?=,|$)/g)].map((
+      [, partition, offset],
+    ) => [Number(partition), Number(offset)] as const),
+    ...found.rows.map((row) => [row.partition, row.offset + 1] as const),
+  ]);
+  return `${search.topic}:${[...offsets].map((each) => each.join(":"))}`;
+}
 
 /** What the list leaves out, if the command's own notes do not say it. */
 export function coverageOf(
@@ -103,11 +140,18 @@ function PartitionPages({ params, rows, next: resume }: PagesProps) {
   const partition = partitions.includes(chosen)
     ? chosen
     : partitions[0] ?? search.partition;
-  const offsets = rows.filter((row) => `${row.partition}` === partition).map((
-    { offset },
-  ) => offset);
+  const offsetsIn = (part: readonly Listed[]) =>
+    part.filter((row) => `${row.partition}` === partition)
+      .map(({ offset }) => offset).sort((a, b) => a - b);
+  const offsets = offsetsIn(rows);
+  // The older page includes the rows behind “Show more”.
+  const folded = offsetsIn(rows.slice(NEWEST_ROWS)).at(-1);
   // A page can be empty because of a filter or compaction, and still has neighbors.
-  const first = start === "offset" ? Number(search.offset) : offsets[0];
+  const first = start === "offset"
+    ? Number(search.offset)
+    : folded === undefined
+    ? offsets[0]
+    : folded + 1;
   if (partition === "" || first === undefined) return null;
   const next = resume
     ? Number(resume.split(":").at(-1))
@@ -140,7 +184,7 @@ function PartitionPages({ params, rows, next: resume }: PagesProps) {
       {first > 0 && (
         <a
           class="button"
-          href={page(Math.max(first - Number(limit), 0), `${first}`)}
+          href={page(Math.max(first - pageSizeOf(limit), 0), `${first}`)}
         >
           Older records
         </a>

@@ -4,6 +4,9 @@ import type { Call, CallFlags } from "../../core/platform/base/command_call.ts";
 import { NUMBER_TYPES } from "../../core/tools/cli/formats/java_numbers.ts";
 import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { link, type Params } from "../place.ts";
+import { instantOf, localText, TIME_EXAMPLE, withTimes } from "../time.ts";
+
+export { TIME_EXAMPLE, withZone } from "../time.ts";
 
 const USUAL = {
   topic: "",
@@ -21,6 +24,8 @@ const USUAL = {
   scan: "1000000",
   uncommitted: "",
   decode: "",
+  /** Set if a search compares the stored bytes of records that have a schema. */
+  raw: "",
   keyType: "",
   valueType: "",
   /** Where a later page begins, as `kq consume` printed it. */
@@ -44,7 +49,8 @@ const STARTS = [
   ["live", "live"],
 ] as const;
 
-export const TIME_EXAMPLE = "-15m or 2026-05-01 12:00";
+/** A page is shown whole, so that the link to the next one skips nothing. */
+const PAGE_ROWS_MAX = 5000;
 
 /** @param hasSchema Whether the topic has a registered schema, which turns decoding on by default. */
 export function searchOf(params: Params, hasSchema: boolean): Search {
@@ -67,15 +73,21 @@ export function startOf({ from, text, where }: Search): string {
   return from || (text || where ? "beginning" : "end");
 }
 
-/** A date without a zone is in the browser's zone, like the displayed dates; the broker's zone may differ. */
-export function withZone(typed: string): string {
-  const text = typed.trim();
-  const [, day, hour = "00:00"] =
-    /^(\d{4}-\d\d-\d\d)(?:[ T]([\d:.]+))?$/.exec(text) ?? [];
-  const time = new Date(`${day}T${hour}`);
-  return day && time.toLocaleDateString("sv") === day
-    ? time.toISOString()
-    : text;
+/** The parameters of a URL that means the same at any time and in any zone. */
+export function withInstants(params: Params, nowMs: number): Params {
+  const convert = (time: string) => instantOf(time, nowMs);
+  const { from, since = USUAL.since, until = "", where = "" } = params;
+  return {
+    ...params,
+    since: from === "time" ? convert(since) : "",
+    until: from === "time" ? convert(until) : "",
+    where: withTimes(where, convert),
+  };
+}
+
+/** How many records a page has at most. */
+export function pageSizeOf(limit: string): number {
+  return Math.min(Number(limit), PAGE_ROWS_MAX);
 }
 
 export function callOf(search: Search): Call | null {
@@ -92,7 +104,7 @@ export function callOf(search: Search): Call | null {
       where,
       ...rangeOf(search),
       "isolation-level": uncommitted && "read_uncommitted",
-      decode: isDecoding(search) ? decode : "",
+      decode: isDecoding(search) ? decode : search.raw && "none",
       "key-type": search.keyType,
       "value-type": search.valueType,
       "mark-decoded": isDecoding(search),
@@ -104,7 +116,7 @@ function rangeOf(search: Search): CallFlags {
   const limited = {
     "by-time": true,
     "max-scanned": search.scan,
-    "max-messages": search.limit,
+    "max-messages": search.limit && `${pageSizeOf(search.limit)}`,
     resume: search.resume,
   };
   switch (startOf(search)) {
@@ -123,11 +135,7 @@ function rangeOf(search: Search): CallFlags {
         ...limited,
       };
     case "time":
-      return {
-        since: withZone(search.since),
-        until: search.until && withZone(search.until),
-        ...limited,
-      };
+      return { since: search.since, until: search.until, ...limited };
     default:
       return limited;
   }
@@ -144,13 +152,20 @@ export function SearchForm(
     onSame(): void;
   },
 ) {
-  const [fields, bind] = useFields({ ...search, resume: "" });
+  const [fields, bind] = useFields({
+    ...search,
+    since: localText(search.since),
+    until: localText(search.until),
+    where: withTimes(search.where, localText),
+    resume: "",
+  });
   const start = startOf(fields);
   const submit = () => {
-    const chosen = Object.entries(fields).filter(([name, value]) =>
+    const next = { ...fields, ...withInstants(fields, Date.now()) };
+    const chosen = Object.entries(next).filter(([name, value]) =>
       value !== USUAL[name as keyof Search]
     );
-    if (JSON.stringify(callOf(fields)) === JSON.stringify(callOf(search))) {
+    if (JSON.stringify(callOf(next)) === JSON.stringify(callOf(search))) {
       onSame();
     }
     const decode = fields.decode === search.decode
@@ -216,6 +231,9 @@ export function SearchForm(
             : "Decode schemas"}
           {...bind("decode")}
         />
+        {search.raw && !isDecoding(fields) && (
+          <Check label="Search the stored bytes" {...bind("raw")} />
+        )}
         <Check label="Include uncommitted" {...bind("uncommitted")} />
       </div>
       <div class="line">

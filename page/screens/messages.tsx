@@ -1,7 +1,7 @@
 // Browses, searches, follows and exports a topic's records.
 
 import { Fragment } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { count, digits, moment, visible } from "../format.ts";
 import { Badge, Heading } from "../parts/basics.tsx";
 import { Card, Notes } from "../parts/card.tsx";
@@ -16,15 +16,20 @@ import {
   SearchForm,
   searchOf,
   startOf,
+  withInstants,
 } from "./message_search.tsx";
+import { Export } from "./message_export.tsx";
 import { Resend } from "./message_resend.tsx";
-import { coverageOf, Pages, RESUME_NOTE } from "./message_pages.tsx";
 import {
-  encodeFlagOf,
-  type Side,
-  SIDES,
-  useTopicSchemas,
-} from "./topic_schemas.ts";
+  coverageOf,
+  FULL_NOTE,
+  isCutShort,
+  NEWEST_ROWS,
+  nextOf,
+  Pages,
+  RESUME_NOTE,
+} from "./message_pages.tsx";
+import { type Side, SIDES, useTopicSchemas } from "./topic_schemas.ts";
 
 export interface Message {
   readonly topic: string;
@@ -43,10 +48,12 @@ export interface Message {
 }
 
 const TOPICS_OFFERED = 30;
-/** A page of a search is shown whole, so that the link to the next page skips nothing. */
-const PAGE_ROWS = 1000;
 /** A slow registry delays the records by at most this long. */
 const SUBJECTS_WAIT_MS = 1000;
+
+/** The command counts other things than the badge does, so only its reason is shown. */
+const UNDECODED_NOTE = /^left \d+ keys or values undecoded; the first: c/;
+const SCHEMA_ADVICE = /: pass --schema-registry URL, or --decode none .*/;
 
 const textOf = (payload: Payload) =>
   typeof payload === "string" ? payload : null;
@@ -108,6 +115,15 @@ function columnsOf(encoded: readonly Side[]): Column<Message>[] {
 }
 
 export function Messages({ params }: { params: Params }) {
+  const url = link("messages", withInstants(params, Date.now()));
+  const isShareable = url === link("messages", params);
+  useLayoutEffect(() => {
+    if (!isShareable) location.replace(url);
+  }, [isShareable]);
+  return isShareable ? <Records params={params} /> : null;
+}
+
+function Records({ params }: { params: Params }) {
   const schemas = useTopicSchemas(params.topic?.trim() ?? "");
   const [hasWaited, setHasWaited] = useState(false);
   useEffect(() => {
@@ -115,6 +131,8 @@ export function Messages({ params }: { params: Params }) {
     return () => clearTimeout(timer);
   }, []);
   const search = searchOf(params, schemas.sides.length > 0);
+  const searchKey = JSON.stringify(search);
+  const [exported, setExported] = useState({ searchKey, note: "" });
   const start = startOf(search);
   const topics = useCall<{ name: string }>({ command: "topic list" }, "once");
   const names = topics.rows.map(({ name }) => name);
@@ -132,11 +150,19 @@ export function Messages({ params }: { params: Params }) {
     search.topic === OFFSETS_TOPIC ||
     rows.some(({ decoded }) => decoded?.includes(side))
   );
-  const next = found.notes.map((note) => RESUME_NOTE.exec(note)?.[1])
-    .find(Boolean);
-  const notes = found.notes.filter((note) => !RESUME_NOTE.test(note));
-  const coverage = found.exitCode === 0 && !found.isStopped &&
-    coverageOf(search, found.rows, next !== undefined);
+  const next = nextOf(search, found);
+  // A full page that has a next one is not a failure.
+  const exitCode = next && isCutShort(found) ? 0 : found.exitCode;
+  const notes = [
+    ...found.notes.filter((note) => !RESUME_NOTE.test(note)).map((note) =>
+      next && FULL_NOTE.test(note)
+        ? "This page is full at 50 MB."
+        : note.replace(UNDECODED_NOTE, "C").replace(SCHEMA_ADVICE, ".")
+    ),
+    exitCode === 0 && (next || !found.isStopped) &&
+    coverageOf(search, found.rows, next !== undefined),
+    exported.searchKey === searchKey && exported.note,
+  ].filter((note): note is string => Boolean(note));
   const undecodedCount =
     rows.filter((row) =>
       SIDES.some((side) => undecodedMark(row, side, encoded))
@@ -163,21 +189,27 @@ export function Messages({ params }: { params: Params }) {
           Decode these records
         </a>
       )}
+      {found.notes.some((note) => SCHEMA_ADVICE.test(note)) && (
+        <a
+          class="button"
+          href={link("messages", { ...params, decode: "no", raw: "yes" })}
+        >
+          Search the stored bytes
+        </a>
+      )}
       {isRunning && <button type="button" onClick={found.stop}>Stop</button>}
-      <button
-        type="button"
-        disabled={rows.length === 0}
-        title={!isDecoding(search)
-          ? "For kq produce TOPIC -i ndjson"
-          : schemas.sides.length > 0
-          ? `For kq produce TOPIC -i ndjson --encode ${
-            encodeFlagOf(schemas.sides)
-          }`
-          : "Has the decoded text, not the stored bytes"}
-        onClick={() => save(`${search.topic}.ndjson`, found.lines)}
-      >
-        {isDecoding(search) ? "Export decoded ndjson" : "Export as ndjson"}
-      </button>
+      {found.call !== null && (
+        <Export
+          key={searchKey}
+          search={search}
+          lines={found.lines}
+          isWhole={found.exitCode === 0 && !isCutShort(found) &&
+            !search.resume &&
+            !found.notes.some((note) => note.includes("there may be more"))}
+          sides={schemas.sides}
+          onNote={(note) => setExported({ searchKey, note })}
+        />
+      )}
     </>
   );
   return (
@@ -185,13 +217,13 @@ export function Messages({ params }: { params: Params }) {
       <Heading title="Messages" />
       <Card
         title="Records"
-        of={{ ...found, notes: coverage ? [...notes, coverage] : notes }}
+        of={{ ...found, notes, exitCode }}
         canRefresh={start !== "live"}
         output="ndjson"
         tools={tools}
         form={
           <SearchForm
-            key={JSON.stringify(search)}
+            key={searchKey}
             search={search}
             topics={names}
             decodeParam={params.decode}
@@ -203,7 +235,11 @@ export function Messages({ params }: { params: Params }) {
           rows={rows}
           columns={columnsOf(encoded)}
           hasFilter={false}
-          partRows={start === "live" ? undefined : PAGE_ROWS}
+          partRows={start === "live"
+            ? undefined
+            : start === "end"
+            ? NEWEST_ROWS
+            : Infinity}
           detail={(row) => (
             <>
               {detailOf(row, encoded)}
@@ -218,7 +254,7 @@ export function Messages({ params }: { params: Params }) {
             ? "No record was found so far."
             : "No record was found."}
         />
-        {!isRunning && <Pages params={params} rows={found.rows} next={next} />}
+        {!isRunning && <Pages params={params} rows={rows} next={next} />}
       </Card>
       {search.topic === "" && <Notes of={topics} />}
       {search.topic === "" && (
@@ -262,19 +298,6 @@ function detailOf(row: Message, encoded: readonly Side[] = []) {
       ))}
     </dl>
   );
-}
-
-/** Saves the lines as `kq consume` printed them. */
-function save(name: string, lines: readonly string[]): void {
-  const anchor = document.createElement("a");
-  anchor.download = name;
-  anchor.href = URL.createObjectURL(
-    new Blob(lines.map((line) => `${line}\n`), {
-      type: "application/x-ndjson",
-    }),
-  );
-  anchor.click();
-  setTimeout(() => URL.revokeObjectURL(anchor.href), 10_000);
 }
 
 /** One record, whose row opens like those of a search. */

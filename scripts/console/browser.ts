@@ -40,11 +40,15 @@ export class Tab {
   }
 
   /** @param pictures The folder for screenshots; `""` for none. */
-  static async open(browser: Browser, pictures = ""): Promise<Tab> {
+  static async open(
+    browser: Browser,
+    pictures = "",
+    timezoneId = "Asia/Tokyo",
+  ): Promise<Tab> {
     const page = await browser.newPage({
       viewport: { width: 1280, height: 720 },
       locale: "en-US",
-      timezoneId: "Asia/Tokyo",
+      timezoneId,
       // The script has just created the CA.
       ignoreHTTPSErrors: true,
     });

@@ -4,18 +4,18 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import type { Tab } from "./browser.ts";
 import { FIRST_ORDER_MS, type Shop } from "./shop.ts";
 
-function ndjson(records: readonly object[]): string {
+export function ndjson(records: readonly object[]): string {
   return records.map((each) => `${JSON.stringify(each)}\n`).join("");
 }
 
-function range(from: number, to: number, step = 1): number[] {
+export function range(from: number, to: number, step = 1): number[] {
   return Array.from(
     { length: Math.ceil((to - from) / step) },
     (_, index) => from + index * step,
   );
 }
 
-function numbersIn(text: string): number[] {
+export function numbersIn(text: string): number[] {
   return [...text.matchAll(/request-(\d+)/g)].map(([, id]) => Number(id));
 }
 

@@ -79,7 +79,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     values: [
       ...["from-offset", "to-offset", "partition", "isolation-level"],
       ...["grep", "where", "max-messages", "max-scanned", "resume"],
-      ...["decode", "key-type", "value-type"],
+      ...["since", "until", "decode", "key-type", "value-type"],
     ],
   }],
   ["group list", { switches: ["lag"], values: ["topic"] }],
