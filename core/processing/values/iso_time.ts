@@ -1,12 +1,14 @@
 // DATE, TIME and TIMESTAMP as ISO 8601 text and back, all in UTC.
 
+import {
+  isoDateParts,
+  isoTimeParts,
+  timestampOf,
+} from "../../platform/base/iso_date.ts";
+
 const DAY_MS = 86_400_000;
 /** The calendar repeats every 400 years, also beyond the range of a `Date`. */
 const CYCLE_DAYS = 146_097;
-
-const MOMENT =
-  /^([+-]?\d{4,6})(?:-(\d{1,2})(?:-(\d{1,2})(?:[T ](\d{1,2})(?::(\d{1,2})(?::(\d{1,2})(?:\.(\d{1,9}))?)?)?)?)?)? ?(Z|UTC|(?<=:.*)[+-]\d{2}|[+-]\d{2}:?\d{2})?$/;
-const TIME = /^(\d{1,2}):(\d{1,2})(?::(\d{1,2})(?:\.(\d{1,9}))?)?$/;
 
 export function pad(value: number, width: number): string {
   if (value < 0) return `-${pad(-value, width)}`;
@@ -64,10 +66,10 @@ export function preciseText(count: bigint, digits: number): string {
 
 /** The nanoseconds since 1970 of a text that `parseTimestamp` accepts. */
 export function parseNanos(text: string): bigint | null {
-  const ms = parseTimestamp(text);
+  const parts = isoDateParts(text.trim()), ms = timestampOf(parts);
   if (ms === null) return null;
   return BigInt(ms) * 1_000_000n +
-    BigInt((/\.\d{3}(\d+)/.exec(text)?.[1] ?? "").padEnd(6, "0"));
+    BigInt((parts!.fraction ?? "").slice(3).padEnd(6, "0"));
 }
 
 /** Whether a text is a date without a time of day. */
@@ -96,62 +98,14 @@ export function timeKey(text: string): string {
  * @returns `null` if the text is not a timestamp.
  */
 export function parseTimestamp(text: string): number | null {
-  const match = MOMENT.exec(text.trim());
-  if (match === null) return null;
-  const [, year, month = "1", day = "1", hour = "0", minute = "0"] = match;
-  const [, , , , , , second = "0", fraction = "", zone = "Z"] = match;
-  const date = utcMs(Number(year), Number(month), Number(day));
-  if (date === null) return null;
-  const time = ofDay(hour, minute, second, fraction);
-  return time === null ? null : date + time - zoneMs(zone);
+  return timestampOf(isoDateParts(text.trim()));
 }
 
 export function parseDate(text: string): number | null {
-  const match = /^([+-]?\d{4,6})-(\d{1,2})-(\d{1,2})$/.exec(text.trim());
-  if (match === null) {
-    const timestampMs = parseTimestamp(text);
-    return timestampMs === null ? null : Math.floor(timestampMs / DAY_MS);
-  }
-  const ms = utcMs(Number(match[1]), Number(match[2]), Number(match[3]));
-  return ms === null ? null : ms / DAY_MS;
+  const timestampMs = parseTimestamp(text);
+  return timestampMs === null ? null : Math.floor(timestampMs / DAY_MS);
 }
 
 export function parseTime(text: string): number | null {
-  const match = TIME.exec(text.trim());
-  if (match === null) return null;
-  const [, hour, minute, second = "0", fraction = ""] = match;
-  return ofDay(hour, minute, second, fraction);
-}
-
-/** The start of a day; `null` if the date is invalid. */
-export function utcMs(
-  year: number,
-  month: number,
-  day: number,
-): number | null {
-  const date = new Date(0);
-  date.setUTCFullYear(year, month - 1, day);
-  return date.getUTCMonth() === month - 1 && date.getUTCDate() === day
-    ? date.getTime()
-    : null;
-}
-
-function ofDay(
-  hour: string,
-  minute: string,
-  second: string,
-  fraction: string,
-): number | null {
-  const [hours, minutes, seconds] = [hour, minute, second].map(Number);
-  if (hours > 23 || minutes > 59 || seconds > 59) return null;
-  const millis = Number(fraction.slice(0, 3).padEnd(3, "0"));
-  return ((hours * 60 + minutes) * 60 + seconds) * 1000 + millis;
-}
-
-/** The offset from UTC of `+0200` or `+02:00`. */
-function zoneMs(zone: string): number {
-  if (zone === "Z" || zone === "UTC") return 0;
-  const digits = zone.slice(1).replace(":", "");
-  const minutes = Number(digits.slice(0, 2)) * 60 + Number(digits.slice(2));
-  return (zone[0] === "-" ? -minutes : minutes) * 60_000;
+  return timestampOf(isoTimeParts(text.trim()));
 }

@@ -1,7 +1,8 @@
 // Patterns of Java's DateTimeFormatter, such as `yyyy-MM-dd HH:mm:ssX`: writing
 // times by them and reading them back, in English names.
 
-import { pad, utcMs } from "./iso_time.ts";
+import { utcMs } from "../../platform/base/iso_date.ts";
+import { pad } from "./iso_time.ts";
 import {
   fromLocal,
   UTC,

@@ -1,7 +1,13 @@
 // Avro's logical types in JSON: decimals as exact numbers, dates and times in ISO 8601.
 
 import { decimalText, powerOfTen, rescale } from "../../values/decimal.ts";
-import { dateText, pad, utcMs } from "../../values/iso_time.ts";
+import {
+  type DateParts,
+  isoDateParts,
+  isoTimeParts,
+  timestampOf,
+} from "../../../platform/base/iso_date.ts";
+import { dateText, pad } from "../../values/iso_time.ts";
 import { SchemaMismatchError } from "../errors.ts";
 import { mismatch, toDecimal, toTwosComplement } from "../scalars.ts";
 import type { JsonStyle } from "../schema.ts";
@@ -110,43 +116,39 @@ export function timeJson(
   return `"${dateText(day)}T${time}${form === "timestamp" ? "Z" : ""}"`;
 }
 
-const DATE = String.raw`(?<year>\d{4})-(?<month>\d\d)-(?<day>\d\d)`;
-const TIME = String
-  .raw`(?<hour>[01]\d|2[0-3]):(?<minute>[0-5]\d)(?::(?<second>[0-5]\d)(?:\.(?<fraction>\d{1,9}))?)?`;
-const ZONE = String
-  .raw`(?:Z|(?<sign>[+-])(?<zoneHour>\d\d):?(?<zoneMinute>\d\d))`;
-const FORMS = {
-  "date": [`^${DATE}$`, "a date such as 2024-05-01"],
-  "time": [`^${TIME}$`, "a time such as 09:30:05.007"],
+/** What each form requires of a text, and how an error says that. */
+const FORMS: Readonly<
+  Record<TimeType["form"], readonly [(parts: DateParts) => boolean, string]>
+> = {
+  "date": [
+    ({ day, hour, zone }) => !!day && !hour && !zone,
+    "a date such as 2024-05-01",
+  ],
+  "time": [() => true, "a time such as 09:30:05.007"],
   "timestamp": [
-    `^${DATE}[T ]${TIME}${ZONE}$`,
+    ({ minute, zone }) => !!minute && !!zone,
     "a timestamp with a zone, such as 2024-05-01T09:30:05Z",
   ],
   "local-timestamp": [
-    `^${DATE}[T ]${TIME}$`,
+    ({ minute, zone }) => !!minute && !zone,
     "a timestamp without a zone, such as 2024-05-01T09:30:05",
   ],
-} as const;
+};
 
 /** The number that stands for a date or time in ISO 8601. */
 export function parseTime(text: string, { form, digits }: TimeType): bigint {
-  const [pattern, expected] = FORMS[form];
-  const parts = text.match(pattern)?.groups;
-  if (parts === undefined) throw mismatch(expected, text);
-  const part = (name: string) => Number(parts[name] ?? 0);
-  const dayMs = form === "time"
-    ? 0
-    : utcMs(part("year"), part("month"), part("day"));
-  if (dayMs === null) throw mismatch(expected, text);
-  if (form === "date") return BigInt(dayMs / 1000 / DAY_SECONDS);
+  const [hasForm, expected] = FORMS[form];
+  const parts = (form === "time" ? isoTimeParts : isoDateParts)(text);
+  const ms = timestampOf(parts);
+  if (parts === null || ms === null || !hasForm(parts)) {
+    throw mismatch(expected, text);
+  }
+  const seconds = Math.floor(ms / 1000);
+  if (form === "date") return BigInt(seconds / DAY_SECONDS);
   const fraction = (parts.fraction ?? "").replace(/0+$/, "");
   if (fraction.length > digits) {
     throw mismatch(`at most ${digits} decimal places of a second`, text);
   }
-  const zoneMinutes = (part("zoneHour") * 60 + part("zoneMinute")) *
-    (parts.sign === "-" ? -1 : 1);
-  const seconds = dayMs / 1000 + part("hour") * 3600 +
-    (part("minute") - zoneMinutes) * 60 + part("second");
   return BigInt(seconds) * powerOfTen(digits) +
     BigInt(fraction.padEnd(digits, "0"));
 }

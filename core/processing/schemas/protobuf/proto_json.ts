@@ -8,7 +8,8 @@ import {
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
 import { decimalText } from "../../values/decimal.ts";
-import { pad, preciseText, utcMs } from "../../values/iso_time.ts";
+import { utcMs } from "../../../platform/base/iso_date.ts";
+import { pad, preciseText } from "../../values/iso_time.ts";
 import { quoted } from "../../values/json_text.ts";
 import { within } from "../errors.ts";
 import { isJsonMap } from "../exact_json.ts";

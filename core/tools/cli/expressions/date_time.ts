@@ -8,26 +8,21 @@
 // A time without a zone is UTC. An invalid date or time is rejected, never rounded to a
 // valid one.
 
-/** A timestamp in milliseconds since 1970 UTC, or the reason why the text is invalid. */
-export type TimeReading =
-  | { readonly timestampMs: number }
-  | { readonly reason: string };
+import {
+  isoDateParts,
+  momentOf,
+  type TimeReading,
+} from "../../../platform/base/iso_date.ts";
+
+export type { TimeReading };
 
 const ZONE = String.raw`(?: ?(Z|UTC|GMT|[+-]\d{2}(?::?\d{2})?))?`;
 const DAY = "(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)";
 const MONTHS = "Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec";
 const CLOCK = String.raw`(\d{1,2}):(\d{2})(?::(\d{2}))?`;
 
-/** Each pattern with the names of its groups, in order. */
+/** The forms besides ISO 8601, each with the names of its groups, in order. */
 const FORMS: readonly [pattern: RegExp, groups: string][] = [
-  [
-    new RegExp(
-      String
-        .raw`^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?${ZONE})?$`,
-      "i",
-    ),
-    "year month day hour minute second fraction zone",
-  ],
   [
     new RegExp(
       String
@@ -68,42 +63,22 @@ const FORMS: readonly [pattern: RegExp, groups: string][] = [
  * @returns `null` if the text has none of these forms.
  */
 export function readDateTime(text: string): TimeReading | null {
+  const iso = isoDateParts(text);
+  if (iso?.day !== undefined) return momentOf(iso);
   for (const [pattern, names] of FORMS) {
     const match = pattern.exec(text);
     if (match === null) continue;
     const found = names.split(" ").map((name, index) =>
       [name, match[index + 1]] as const
     );
-    return momentOf(Object.fromEntries(found));
+    const { month, hour = "0", half, ...rest } = Object.fromEntries(found);
+    return momentOf({
+      ...rest,
+      month: String(monthOf(month)),
+      hour: String(hourOf(Number(hour), half)),
+    });
   }
   return null;
-}
-
-type Fields = { readonly [name: string]: string | undefined };
-
-function momentOf(fields: Fields): TimeReading {
-  const { zone = "Z" } = fields;
-  const [year, day, minute, second] = ["year", "day", "minute", "second"]
-    .map((name) => Number(fields[name] ?? 0));
-  const month = monthOf(fields.month!);
-  const hour = hourOf(Number(fields.hour ?? 0), fields.half);
-  const ms = Number((fields.fraction ?? "").padEnd(3, "0").slice(0, 3));
-  // A day out of range rolls over into another month.
-  const date = new Date(Date.UTC(2000, month - 1, day));
-  date.setUTCFullYear(year, month - 1, day);
-  if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) {
-    return { reason: `there is no ${year}-${two(month)}-${two(day)}` };
-  }
-  // ISO 8601 has 24:00 for the end of a day.
-  const isClock = minute < 60 && second < 60 &&
-    (hour < 24 || (hour === 24 && minute + second + ms === 0));
-  if (!isClock) {
-    return { reason: `there is no ${two(hour)}:${two(minute)}:${two(second)}` };
-  }
-  const zoneMs = offsetOf(zone);
-  if (zoneMs === null) return { reason: `there is no time zone ${zone}` };
-  const clockMs = ((hour * 60 + minute) * 60 + second) * 1000 + ms;
-  return { timestampMs: date.getTime() + clockMs - zoneMs };
 }
 
 function monthOf(text: string): number {
@@ -116,17 +91,4 @@ function hourOf(hour: number, half: string | undefined): number {
   if (half === undefined) return hour;
   if (hour < 1 || hour > 12) return hour + 24;
   return hour % 12 + (half.toUpperCase() === "PM" ? 12 : 0);
-}
-
-/** A zone's offset from UTC in milliseconds; no zone is more than 14 hours off. */
-function offsetOf(zone: string): number | null {
-  const match = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone);
-  if (match === null) return 0;
-  const minutes = Number(match[2]) * 60 + Number(match[3] ?? 0);
-  if (minutes > 14 * 60 || Number(match[3] ?? 0) > 59) return null;
-  return (match[1] === "-" ? -1 : 1) * minutes * 60_000;
-}
-
-function two(value: number): string {
-  return String(value).padStart(2, "0");
 }
