@@ -3,7 +3,10 @@
 import { HostError } from "../../platform/host/host.ts";
 
 /** The registry is unreachable or overloaded, so a retry may succeed. */
-export class RegistryUnavailableError extends HostError {}
+export class RegistryUnavailableError extends HostError {
+  /** Whether an HTTP status has said so. The URL is then right, so even a first lookup is worth a retry. */
+  isBusy = false;
+}
 
 /** A schema is invalid, or exceeds a limit. */
 export class SchemaError extends Error {

@@ -52,7 +52,7 @@ export interface RegistryPatience {
   readonly limitMs: number;
   /** Replaces `limitMs` once the registry has responded. */
   readonly laterLimitMs?: number;
-  /** A command with an end fails at once if its first lookup does, as with a wrong URL. */
+  /** A command with an end fails at once if its first lookup finds no registry, as with a wrong URL. */
   readonly hasEnd: boolean;
 }
 
@@ -267,6 +267,8 @@ export class RecordDecoder {
           this.config,
           this.flags,
           (registry) => schemaById(registry, id, subject),
+          // Later lookups wait for any outage, or keep the known schema.
+          retryMs === 0 && !this.#hasReachedRegistry ? undefined : 0,
         ),
     ).catch((error) => {
       if (this.context.interrupted.aborted) throw error;

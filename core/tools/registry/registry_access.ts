@@ -18,13 +18,18 @@ export async function withRegistry<T>(
   config: ReadonlyMap<string, string>,
   flags: RegistryFlags,
   use: (registry: Registry) => Promise<T>,
+  /** See `openRegistry`. */
+  busyLimitMs?: number,
 ): Promise<T> {
   const own = new Map(config);
   setDeliveryTimeout(own, flags.timeout);
   const topics = new SqlTopics(context, own, flags.timeout);
   try {
     return await use(
-      await openRegistry(context, flags["schema-registry"], topics, "BACKWARD"),
+      await openRegistry(context, flags["schema-registry"], topics, {
+        defaultLevel: "BACKWARD",
+        busyLimitMs,
+      }),
     );
   } finally {
     await topics.close();

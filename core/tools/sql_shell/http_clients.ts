@@ -8,6 +8,8 @@ import { TopicRegistry } from "../../processing/sql/registry/topic_registry.ts";
 import type { SqlTopics } from "./topics.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { httpAsker } from "../connection/http_connections.ts";
+import { waitLimits } from "../connection/wait_reporter.ts";
+import { waitingForRegistry } from "./registry_outage.ts";
 import { registryUrls } from "../connection/registry_urls.ts";
 
 export { registryFlags } from "../cli/args/registry_flags.ts";
@@ -21,11 +23,13 @@ export function httpUrl(what: string, text: string): URL {
   );
 }
 
+/** Each request waits for a busy registry, as long as a command waits for the cluster. */
 export async function openRegistry(
   context: CommandContext,
   flag: string | undefined,
   topics: SqlTopics,
-  defaultLevel?: string,
+  { defaultLevel, busyLimitMs = waitLimits(topics.timeoutMs, true).clusterMs }:
+    { defaultLevel?: string; busyLimitMs?: number } = {},
 ): Promise<Registry> {
   const { clock, changes } = context.host;
   const urls = registryUrls(
@@ -45,5 +49,6 @@ export async function openRegistry(
     await httpAsker(context, topics.config),
     clock,
     changes,
+    (send) => waitingForRegistry(context, busyLimitMs, send, true),
   );
 }

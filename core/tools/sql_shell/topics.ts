@@ -94,6 +94,11 @@ export class SqlTopics implements UserCluster {
     this.admin = createAdmin(context.host, config);
   }
 
+  /** `--timeout` */
+  get timeoutMs(): number | undefined {
+    return this.#timeoutMs;
+  }
+
   get writer(): TopicWriter {
     return this.#writer ??= new TopicWriter(this.#context.host, this.config);
   }

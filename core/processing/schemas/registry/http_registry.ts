@@ -26,7 +26,9 @@ const CHANGE_ADVICE =
   "check with kq schema list; repeating is safe for the same schema or version";
 
 /** HTTP 408 or 429: the server has not processed the request, and a retry may succeed. */
-class RegistryBusyError extends RegistryUnavailableError {}
+class RegistryBusyError extends RegistryUnavailableError {
+  override isBusy = true;
+}
 
 function mayHaveTakenEffect(error: Error): boolean {
   return error instanceof RegistryUnavailableError &&
@@ -50,12 +52,18 @@ export class HttpRegistry implements Registry {
   readonly #clock: Clock;
   readonly #changes: ChangeObserver | undefined;
 
-  /** @param urls Servers of one registry. */
+  /**
+   * @param urls Servers of one registry.
+   * @param retrying Runs each request, and may repeat it.
+   */
   constructor(
     urls: readonly URL[],
     ask: AskHttp,
     clock: Clock,
     changes?: ChangeObserver,
+    private readonly retrying: <T>(send: () => Promise<T>) => Promise<T> = (
+      send,
+    ) => send(),
   ) {
     this.#urls = urls.map(({ href }) => new URL(href.replace(/\/*$/, "/")));
     this.#url = this.#urls[0];
@@ -174,7 +182,9 @@ export class HttpRegistry implements Registry {
     };
     this.#changes?.calls.add(change);
     try {
-      const result = await this.#sendToAny<T>(method, path, body, failures);
+      const result = await this.retrying(() =>
+        this.#sendToAny<T>(method, path, body, failures)
+      );
       this.#changes?.calls.delete(change);
       return result;
     } catch (error) {
@@ -205,15 +215,17 @@ export class HttpRegistry implements Registry {
         }
       }
     }
-    const isOutage = failures.some((error) =>
+    const last = failures.slice(-this.#urls.length);
+    const outages = last.filter((error) =>
       error instanceof RegistryUnavailableError
     );
-    throw new (isOutage ? RegistryUnavailableError : HostError)(
-      "other",
-      `no schema registry is available: ${
-        failures.map(({ message }) => message).join("; ")
-      }`,
-    );
+    const message = `no schema registry is available: ${
+      last.map(({ message }) => message).join("; ")
+    }`;
+    if (outages.length === 0) throw new HostError("other", message);
+    throw Object.assign(new RegistryUnavailableError("other", message), {
+      isBusy: outages.some(({ isBusy }) => isBusy),
+    });
   }
 
   async #send<T>(
@@ -224,7 +236,7 @@ export class HttpRegistry implements Registry {
   ): Promise<T> {
     const late = new AbortController();
     const cancel = this.#clock.after(TIMEOUT_MS, () => late.abort());
-    let isRejected = false;
+    let status = 0;
     try {
       const response = await this.#ask({
         method,
@@ -251,7 +263,7 @@ export class HttpRegistry implements Registry {
       ) {
         throw new RegistryError(code, String(json?.message));
       }
-      isRejected = response.status < 500;
+      status = response.status;
       const isBusy = [408, 429].includes(response.status);
       const reason = json?.message ??
         "the response is not from a schema registry";
@@ -262,12 +274,15 @@ export class HttpRegistry implements Registry {
     } catch (error) {
       if (!late.signal.aborted) {
         if (
-          isRejected || !(error instanceof HostError) ||
+          status > 0 && status < 500 || !(error instanceof HostError) ||
           error.kind === "untrusted"
         ) throw error;
-        throw new RegistryUnavailableError(error.kind, error.message, {
-          cause: error.cause,
-        });
+        throw Object.assign(
+          new RegistryUnavailableError(error.kind, error.message, {
+            cause: error.cause,
+          }),
+          { isBusy: [500, 502, 503, 504].includes(status) },
+        );
       }
       throw new RegistryUnavailableError(
         "other",
