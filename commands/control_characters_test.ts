@@ -69,26 +69,28 @@ Deno.test("no format of rows sends control characters to a terminal", () =>
     equal(colored.stdout, "\x1b[1m21");
   }));
 
-Deno.test("consume -o csv keeps its bytes in a pipe, and warns once of formulas", () =>
+Deno.test("consume -o csv escapes formulas and says so once, and -o raw-csv changes nothing", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.kq("topic create t");
-    await cluster.kq("produce t -k :", "-:-5\n=1:\x1b\nk:@A1\n");
+    await cluster.kq(
+      "produce t -k :",
+      "-:-5\n=1:\x1b\nk:@A1\n+1 (555) 010-0123:-1.5e3\n",
+    );
     const csv = async (flags: string) => {
       const { stdout, stderr } = await cluster.attempt(
-        `consume t --until-end -o csv${flags}`,
+        `consume t --until-end -o ${flags}`,
       );
       return { cells: stdout.match(/(?<=Z,).*/g), stderr };
     };
-    const plain = await csv("");
-    deepEqual(plain.cells, ["-,-5", "=1,\x1b", "k,@A1"]);
-    match(
-      plain.stderr,
-      /^warning: .* offset 1 of t:0 .*--escape-formulas.*\n$/,
-    );
-    deepEqual(await csv(" --escape-formulas"), {
-      cells: ["-,-5", "'=1,\\u001b", "k,'@A1"],
+    const [dash, phone] = ["-,-5", "+1 (555) 010-0123,-1.5e3"];
+    const plain = await csv("csv");
+    deepEqual(plain.cells, [dash, "'=1,\x1b", "k,'@A1", phone]);
+    match(plain.stderr, /^note: .* apostrophe; -o raw-csv .*\n$/);
+    deepEqual(await csv("raw-csv"), {
+      cells: [dash, "=1,\x1b", "k,@A1", phone],
       stderr: "",
     });
+    deepEqual((await csv("csv --escape-formulas")).cells![1], "'=1,\\u001b");
   }));
 
 Deno.test("an offset export imports again, whatever the name of the group", () =>
@@ -110,6 +112,7 @@ Deno.test("an offset export imports again, whatever the name of the group", () =
           "g,t,0,1\nh",
           " a ",
           "=1",
+          "'=1",
           "sep=;\n",
         ],
         ...["\ufeffa", "a\0b\0", "\0", "#a", "topic", "\u2028", "\ufffd", ""],

@@ -2,11 +2,11 @@
 // column, so the default format resembles a log.
 
 import type { EventRecord } from "../../core/broker/features/console/rows.ts";
-import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import { isCsv, type OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import { wrapCell } from "../../core/tools/cli/formats/fit_table.ts";
 import {
+  cellGuard,
   csvLine,
-  inertCell,
   printRows,
 } from "../../core/tools/cli/formats/rows.ts";
 import type { Output } from "../../core/tools/cli/output.ts";
@@ -29,9 +29,9 @@ export function eventPrinter(
   return async (events) => {
     if (format === "table") {
       for (const event of events) await out.line(eventText(out, event));
-    } else if (format === "csv" && hasHeader) {
+    } else if (isCsv(format) && hasHeader) {
       for (const event of events) {
-        await out.line(csvLine(event, COLUMNS, inertCell));
+        await out.line(csvLine(event, COLUMNS, cellGuard(out, format)));
       }
     } else if (events.length > 0 || !isStream) {
       await printRows(out, isStream && format === "json" ? "ndjson" : format, {

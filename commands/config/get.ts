@@ -104,7 +104,7 @@ export default command({
 
 /** Synonyms are objects in machine-readable formats, and short texts otherwise. */
 function rowOf(entry: ConfigEntry, format: OutputFormat) {
-  const isForPeople = ["table", "wide", "csv"].includes(format);
+  const isForPeople = ["table", "wide", "csv", "raw-csv"].includes(format);
   return {
     name: entry.name,
     value: entry.value,

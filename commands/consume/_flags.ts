@@ -150,7 +150,7 @@ export const FLAGS = {
   "escape-formulas": {
     kind: "switch",
     doc:
-      "With -o csv: put an apostrophe before text that a spreadsheet would run, and escape control characters",
+      "With -o csv, which always escapes formulas: escape control characters too",
   },
   ...parquetFlags,
   decode: {

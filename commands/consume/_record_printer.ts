@@ -14,8 +14,8 @@ import {
 } from "../../core/tools/cli/formats/record_writer.ts";
 import {
   cellText,
-  inertCell,
   printable,
+  printableLines,
   type Row,
   toYaml,
 } from "../../core/tools/cli/formats/rows.ts";
@@ -23,7 +23,7 @@ import { writeCsvBytes } from "../../core/tools/cli/formats/quoted_bytes.ts";
 import { padded, widthOf } from "../../core/tools/cli/formats/text_width.ts";
 import { likelySchemaId } from "../../core/processing/schemas/framing.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
-import { withoutFormula } from "../../core/platform/base/csv.ts";
+import { FormulaGuard } from "../../core/platform/base/csv.ts";
 
 /** Prints records one by one; `end` completes the document. */
 export interface RecordPrinter {
@@ -35,7 +35,8 @@ export interface RecordPrinter {
 }
 
 interface PrinterOptions {
-  readonly escapesFormulas?: boolean;
+  /** In CSV, also in a pipe. */
+  readonly escapesControls?: boolean;
   readonly note?: (line: string) => void;
 }
 
@@ -86,7 +87,13 @@ export function recordPrinter(
         await out.text(await toYaml([recordToJson(record)]))
       );
     case "csv":
-      return csvPrinter(out, options);
+      return csvPrinter(
+        out,
+        options,
+        new FormulaGuard(options.note ?? (() => {})),
+      );
+    case "raw-csv":
+      return csvPrinter(out, options, null);
     case "table":
     case "wide":
       return tablePrinter(out, output === "wide", options);
@@ -143,36 +150,29 @@ for (const start of "=+-@ \t\n\v\f\r\u00a0\u1680\u2000\u3000\ufeff") {
   MAY_BE_FORMULA[encodeUtf8(start)[0]] = 1;
 }
 
-function isFormula(bytes: Uint8Array | null): boolean {
-  if (bytes === null || bytes.length < 2 || MAY_BE_FORMULA[bytes[0]] === 0) {
-    return false;
-  }
-  const text = jsonBytes(bytes);
-  return typeof text === "string" && withoutFormula(text) !== text;
-}
-
-function inertBytes(bytes: Uint8Array | null): Uint8Array | null {
-  const text = jsonBytes(bytes);
-  return typeof text === "string" ? encodeUtf8(inertCell(text)) : bytes;
-}
-
 function csvPrinter(
   out: Output,
-  { escapesFormulas, note }: PrinterOptions,
+  { escapesControls }: PrinterOptions,
+  formulas: FormulaGuard | null,
 ): RecordPrinter {
   const { buffer } = out;
-  let warnsOfFormula = !escapesFormulas && !out.isTerminal;
+  const guarded = (bytes: Uint8Array | null): Uint8Array | null => {
+    if (
+      bytes === null || formulas === null ||
+      !escapesControls && MAY_BE_FORMULA[bytes[0]] !== 1
+    ) return bytes;
+    const text = jsonBytes(bytes);
+    return typeof text === "string"
+      ? encodeUtf8(
+        formulas.escape(escapesControls ? printableLines(text) : text),
+      )
+      : bytes;
+  };
   let head = `${COLUMNS.map(({ field }) => field).join(",")}\n`;
   let timeMs = -1, time = encodeUtf8(",,");
   return {
     print(record) {
       const { topic, partition, offset, key, value } = record;
-      if (warnsOfFormula && (isFormula(key) || isFormula(value))) {
-        warnsOfFormula = false;
-        note?.(
-          `warning: a spreadsheet would run the record at offset ${offset} of ${topic}:${partition} as a formula; --escape-formulas prevents that`,
-        );
-      }
       buffer.text(head);
       head = "";
       if (record.timestampMs !== timeMs) {
@@ -180,15 +180,17 @@ function csvPrinter(
         time = encodeUtf8(`,${isoTime(timeMs) ?? ""},`);
       }
       // No character of a topic's name needs quotes.
-      buffer.text(escapesFormulas ? inertCell(topic) : topic);
+      buffer.text(
+        formulas !== null && topic[0] === "-" ? formulas.escape(topic) : topic,
+      );
       buffer.byte(COMMA);
       buffer.decimal(partition);
       buffer.byte(COMMA);
       buffer.decimal(offset);
       buffer.bytes(time);
-      writeCsvBytes(buffer, escapesFormulas ? inertBytes(key) : key);
+      writeCsvBytes(buffer, guarded(key));
       buffer.byte(COMMA);
-      writeCsvBytes(buffer, escapesFormulas ? inertBytes(value) : value);
+      writeCsvBytes(buffer, guarded(value));
       buffer.byte(LINE_FEED);
       return out.sendIfFull();
     },

@@ -1,7 +1,7 @@
 // Prints the result of kq group describe in each output format.
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import { isCsv, type OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { errorText } from "../../core/tools/cli/item_errors.ts";
 import type { FailedGroup } from "../../core/tools/groups/groups.ts";
@@ -142,7 +142,7 @@ export async function printGroups(
     }
     return;
   }
-  if (format === "csv") {
+  if (isCsv(format)) {
     const name = (["members", "state", "activity", "history"] as const)
       .find((each) => flags[each]) ?? "offsets";
     return await printRows(out, format, { ...tables[name], nameField });

@@ -141,7 +141,7 @@ export default command({
             (isActive(group) && (totalLag(partitions) ?? 0) > 0))
         );
         const showsLag = !flags.members || flags.state || flags.offsets ||
-          !["table", "wide", "csv"].includes(flags.output);
+          !["table", "wide", "csv", "raw-csv"].includes(flags.output);
         const showsRebalance = isTableForPerson(context.out, flags.output) ||
           ["json", "ndjson", "yaml"].includes(flags.output);
         const observe = (): Promise<Observations> =>

@@ -6,6 +6,7 @@ import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
+  isCsv,
   listingFlags,
   outputFlags,
   type OutputFormat,
@@ -93,7 +94,7 @@ export default command({
         `--interval: expected at least ${INTERVAL_MIN_MS}ms`,
       );
     }
-    if ((output === "csv" || output === "name") && flags.view === "all") {
+    if ((isCsv(output) || output === "name") && flags.view === "all") {
       throw new UsageError(
         `-o ${output} prints one table: choose it with --view`,
       );
@@ -124,7 +125,7 @@ export default command({
         await sleep(context.host.clock, interval);
         const activity = activityOf(first, await look());
         await print(context, output, activity, choice);
-        if (!isText && output !== "csv" && output !== "name") {
+        if (!isText && !isCsv(output) && output !== "name") {
           activity.problems.forEach(context.fail);
         }
         return activity.problems.length > 0 ? ExitCode.FAILED : ExitCode.DONE;
@@ -181,7 +182,7 @@ async function print(
     for (const lines of [summaryLines(activity), ...parts]) {
       await out.line(`${lines.join("\n")}\n`);
     }
-  } else if (format === "csv" || format === "name") {
+  } else if (isCsv(format) || format === "name") {
     const [[table, rows]] = tables;
     const columns = [["name"], ...COLUMNS[table]].map(([field]) => ({ field }));
     await printRows(out, format, { columns, nameField: "name", rows });

@@ -4,6 +4,7 @@ import { isDenied } from "../../core/tools/inventory/read_errors.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  isCsv,
   listingFlags,
   outputFlags,
   type OutputFormat,
@@ -167,7 +168,7 @@ async function print(
     { field: "latestOffset" },
   ];
   if (format !== "table" && format !== "wide") {
-    const rows = format === "csv" ? partitionRows : documents;
+    const rows = isCsv(format) ? partitionRows : documents;
     const nameField = "name";
     return await printRows(out, format, { columns, nameField, rows });
   }

@@ -2,9 +2,10 @@
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
+import { isCsv, type OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import {
   type Cell,
+  cellGuard,
   csvLine,
   printable,
   toYaml,
@@ -20,7 +21,15 @@ import {
 } from "../../core/tools/zookeeper/zk.ts";
 import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 
-const FORMATS = ["table", "ndjson", "json", "yaml", "csv", "name"] as const;
+const FORMATS = [
+  "table",
+  "ndjson",
+  "json",
+  "yaml",
+  "csv",
+  "raw-csv",
+  "name",
+] as const;
 const COLUMNS = [{ field: "time" }, { field: "event" }, { field: "path" }];
 /** How often to check whether the output still has a reader. */
 const LOOK_MS = 1000;
@@ -108,7 +117,7 @@ class Watching {
       );
     interrupted.addEventListener("abort", stop);
     if (interrupted.aborted) stop();
-    if (output === "csv") {
+    if (isCsv(output)) {
       await out.line(COLUMNS.map(({ field }) => field).join(","));
     }
     await this.#client.addWatch(
@@ -187,12 +196,13 @@ class Watching {
   ): Promise<void> {
     const { out } = this.#context;
     const row = { time, event: type, path, ...data };
-    await out.text(await textOf(this.#flags.output, row));
+    await out.text(await textOf(out, this.#flags.output, row));
     await out.flush();
   }
 }
 
 async function textOf(
+  out: CommandContext["out"],
   output: OutputFormat,
   row: { readonly [name: string]: Cell } & {
     readonly time: string;
@@ -207,7 +217,8 @@ async function textOf(
     case "yaml":
       return `---\n${await toYaml(row)}`;
     case "csv":
-      return `${csvLine(row, COLUMNS)}\n`;
+    case "raw-csv":
+      return `${csvLine(row, COLUMNS, cellGuard(out, output))}\n`;
     case "name":
       return `${row.path}\n`;
     default: {

@@ -57,9 +57,33 @@ export function csvField(
   return needsQuotes ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-/** Puts an apostrophe before text that a spreadsheet would run as a formula. */
-export function withoutFormula(text: string): string {
-  return /^\s*[=+@-]/.test(text) && !/^-\d+(\.\d+)?$/.test(text)
-    ? `'${text}`
-    : text;
+/** A number or a phone number. It names no cell and no function. */
+const DIGITS = /^\s*[+-]([\d\s().,/-]*|[\d.]+e[+-]?\d+)$/i;
+
+/** Whether a spreadsheet would run a cell. */
+export function isFormula(text: string): boolean {
+  return /^\s*[=+@-]/.test(text) && !DIGITS.test(text);
+}
+
+/** The rule for every CSV that kq writes: a formula gets an apostrophe before it, and the first a note. */
+export class FormulaGuard {
+  #owesNote = true;
+
+  constructor(private readonly note: (line: string) => void) {}
+
+  /** @param advice Ends the note. */
+  escape(text: string, advice = "-o raw-csv leaves them unchanged"): string {
+    return isFormula(text) ? this.mark(text, advice) : text;
+  }
+
+  /** Adds the apostrophe to any text. */
+  mark(text: string, advice: string): string {
+    if (this.#owesNote) {
+      this.note(
+        `note: cells that a spreadsheet would run as formulas begin with an apostrophe; ${advice}`,
+      );
+    }
+    this.#owesNote = false;
+    return `'${text}`;
+  }
 }

@@ -11,6 +11,10 @@ export type WriteJson = (value: Value) => string;
 export interface JsonTextOptions {
   /** Times as ISO text, not as numbers. */
   readonly timesAsText?: boolean;
+  /** With `timesAsText`: an instant ends in `Z`. */
+  readonly marksUtc?: boolean;
+  /** The fields of a struct have their names in the data. */
+  readonly keepsSpelling?: boolean;
 }
 
 /** The characters that must be escaped in a JSON string; others are written as they are. */
@@ -36,7 +40,9 @@ function writerOf(type: SqlType, options: JsonTextOptions): WriteJson {
   }
   switch (type.kind) {
     case "STRING":
-      return (value) => quoted(value as string);
+      return options.marksUtc && type.time?.isUtc
+        ? (value) => `"${value}Z"`
+        : (value) => quoted(value as string);
     case "DOUBLE":
       return (value) => {
         const text = doubleText(value as number);
@@ -55,7 +61,8 @@ function writerOf(type: SqlType, options: JsonTextOptions): WriteJson {
         : type.kind === "TIME"
         ? timeText
         : timestampText;
-      return (value) => `"${text(value as number)}"`;
+      const zone = options.marksUtc && type.kind === "TIMESTAMP" ? "Z" : "";
+      return (value) => `"${text(value as number)}${zone}"`;
     }
     case "ARRAY": {
       const write = jsonWriter(type.item, options);
@@ -73,7 +80,7 @@ function writerOf(type: SqlType, options: JsonTextOptions): WriteJson {
     }
     case "STRUCT": {
       const parts = type.fields.map((field) => ({
-        name: quoted(field.name),
+        name: quoted(options.keepsSpelling && field.spelling || field.name),
         write: jsonWriter(field.type, options),
       }));
       return (value) => {

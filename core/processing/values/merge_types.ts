@@ -29,10 +29,12 @@ export function mergeFields(
   rules: MergeRules,
 ): Field[] {
   const rest = new Map(b.map((field) => [field.name, field]));
-  const merged = a.map(({ name, type }) => {
-    const other = rest.get(name);
-    rest.delete(name);
-    return { name, type: other ? mergeTypes(type, other.type, rules) : type };
+  const merged = a.map((field) => {
+    const other = rest.get(field.name);
+    rest.delete(field.name);
+    return other
+      ? { ...field, type: mergeTypes(field.type, other.type, rules) }
+      : field;
   });
   return rules.addsFields ? [...merged, ...rest.values()] : merged;
 }
@@ -59,10 +61,22 @@ export function inUpperCase(
       : type.kind === "MAP"
       ? { ...type, value: inner(type.value) }
       : type;
-  return fields.map(({ name, type }) => ({
-    name: isPlain(name) && byName.get(name.toUpperCase())!.length === 1
-      ? name.toUpperCase()
-      : name,
-    type: inner(type),
-  }));
+  return fields.map(({ name, type }) =>
+    renamedField(
+      name,
+      isPlain(name) && byName.get(name.toUpperCase())!.length === 1
+        ? name.toUpperCase()
+        : name,
+      inner(type),
+    )
+  );
+}
+
+/** A field that SQL names differently from the data. */
+export function renamedField(
+  spelling: string,
+  name: string,
+  type: SqlType,
+): Field {
+  return name === spelling ? { name, type } : { name, spelling, type };
 }

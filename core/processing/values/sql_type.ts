@@ -32,6 +32,8 @@ export interface TimeText {
 
 export interface Field {
   readonly name: string;
+  /** The name in the data, if inference has changed it. Exports keep it inside a value. */
+  readonly spelling?: string;
   readonly type: SqlType;
 }
 

@@ -2,6 +2,7 @@
 // for a slow reader, which it reports once.
 
 import { nextBackoffMs } from "../../platform/base/backoff.ts";
+import { FormulaGuard } from "../../platform/base/csv.ts";
 import { race } from "../../platform/base/race.ts";
 import {
   type Clock,
@@ -48,6 +49,8 @@ export class Output {
   readonly buffer: PrintBuffer = new PrintBuffer();
   /** The characters that a terminal gets as escapes. Pipes and files get all unchanged. */
   controls: RegExp | null = null;
+  /** For the cells of CSV. */
+  formulas: FormulaGuard = new FormulaGuard(() => {});
   readonly #process: Process;
   readonly #patience: OutputPatience | null;
   readonly #whenClosed: WhenClosed;

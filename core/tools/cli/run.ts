@@ -13,6 +13,7 @@ import type {
 } from "./command.ts";
 import { readReply } from "./confirmation.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
+import { FormulaGuard } from "../../platform/base/csv.ts";
 import { Output } from "./output.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
 import {
@@ -276,6 +277,7 @@ async function runCommand(
   }
   const { flags, args } = parsed;
   out.controls = controlsOf(entry.name, flags.output);
+  out.formulas = new FormulaGuard(note);
   let isIncomplete = false;
   const lacksRequiredChecks = (): boolean =>
     flags["require-checks"] === true && out.notChecked.length > 0;

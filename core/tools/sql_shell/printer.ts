@@ -1,6 +1,6 @@
 // Prints a query's rows on standard output as they arrive.
 
-import { csvField, withoutFormula } from "../../platform/base/csv.ts";
+import { csvField, type FormulaGuard } from "../../platform/base/csv.ts";
 import { printable } from "../cli/formats/rows.ts";
 import type { Listing } from "../../processing/sql/engine/listings.ts";
 import { jsonWriter, quoted } from "../../processing/values/json_text.ts";
@@ -29,6 +29,9 @@ export const SQL_OUTPUTS = [
 
 export type SqlOutput = typeof SQL_OUTPUTS[number];
 
+/** The names inside a value are data. */
+const EXPORTED = { timesAsText: true, keepsSpelling: true };
+
 /** Where rows are printed, and how wide they may be. */
 export interface Paper {
   text(text: string): Promise<void>;
@@ -50,6 +53,7 @@ export function rowPrinter(
   out: Paper,
   output: Exclude<SqlOutput, "parquet">,
   columns: readonly Field[],
+  formulas: FormulaGuard,
 ): RowPrinter {
   switch (output) {
     case "ndjson": {
@@ -66,7 +70,7 @@ export function rowPrinter(
     case "json":
       return jsonPrinter(out, columns);
     case "csv":
-      return csvPrinter(out, columns, withoutFormula);
+      return csvPrinter(out, columns, (text) => formulas.escape(text));
     case "raw-csv":
       return csvPrinter(out, columns, (text) => text);
     case "table":
@@ -79,9 +83,7 @@ function objectWriter(
   out: Paper,
   columns: readonly Field[],
 ): (row: Row) => string {
-  const writers = columns.map(({ type }) =>
-    jsonWriter(type, { timesAsText: true })
-  );
+  const writers = columns.map(({ type }) => jsonWriter(type, EXPORTED));
   const names = columns.map(({ name }, index) =>
     `${index === 0 ? "{" : ","}${quoted(name)}:`
   );
@@ -117,7 +119,7 @@ function cellWriters(
   columns: readonly Field[],
 ): readonly ((value: Value) => string)[] {
   return columns.map(({ type }) =>
-    isScalar(type) ? textOf(type) : jsonWriter(type, { timesAsText: true })
+    isScalar(type) ? textOf(type) : jsonWriter(type, EXPORTED)
   );
 }
 

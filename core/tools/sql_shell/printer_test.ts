@@ -1,4 +1,5 @@
 import { doesNotMatch, equal } from "node:assert/strict";
+import { FormulaGuard } from "../../platform/base/csv.ts";
 import { STRING } from "../../processing/values/sql_type.ts";
 import { rowPrinter, SQL_OUTPUTS, type SqlOutput } from "./printer.ts";
 
@@ -14,7 +15,7 @@ async function printed(
   await rowPrinter({ text, width, columnWidth: 0, wraps: true }, output, [{
     name: TEXT,
     type: STRING,
-  }]).print([[TEXT]]);
+  }], new FormulaGuard(() => {})).print([[TEXT]]);
   return pieces.join("");
 }
 

@@ -97,6 +97,7 @@ export class SqlScreen implements Paper {
       this,
       this.output,
       listing.columns.map((name) => ({ name, type: STRING })),
+      this.#context.out.formulas,
     );
     await printer.print(listing.rows.map((row) => [...row]));
     await printer.end();
@@ -116,7 +117,10 @@ export class SqlScreen implements Paper {
     out: Paper = this,
   ): Promise<void> {
     if (this.output !== "parquet") {
-      return await this.#print(rowPrinter(out, this.output, columns), lists);
+      return await this.#print(
+        rowPrinter(out, this.output, columns, this.#context.out.formulas),
+        lists,
+      );
     }
     this.checkQueryCount(1);
     this.#hasParquet = true;

@@ -5,6 +5,7 @@ import { delimited } from "../formats/delimited.ts";
 import type { Format } from "../formats/format.ts";
 import { json } from "../formats/json.ts";
 import { eachField, eachItem, stringValue } from "../../values/json_scan.ts";
+import { renamedField } from "../../values/merge_types.ts";
 import { kafka } from "../formats/kafka.ts";
 import { none } from "../formats/none.ts";
 import {
@@ -169,10 +170,11 @@ function columnsOf(fields: ReadonlyMap<string, Guess>): Field[] {
       .length === 1;
     const isPlain = /^[A-Za-z_][A-Za-z0-9_]*$/.test(name) && isAlone;
     const own = isPlain ? upper : name;
-    return {
-      name: RESERVED_COLUMNS.has(own) ? `${own}_` : own,
-      type: known(fields.get(name)!),
-    };
+    return renamedField(
+      name,
+      RESERVED_COLUMNS.has(own) ? `${own}_` : own,
+      known(fields.get(name)!),
+    );
   });
 }
 
@@ -239,16 +241,15 @@ function both(a: Guess, b: Guess): Guess {
   if (a === UNKNOWN || a === EMPTY && b.kind === "STRUCT") return b;
   if (b === UNKNOWN || b === EMPTY && a.kind === "STRUCT") return a;
   if (a.kind === "STRUCT" && b.kind === "STRUCT") {
-    const fields = new Map<string, Guess>(
-      a.fields.map(({ name, type }) => [name, type]),
-    );
-    for (const { name, type } of b.fields) {
-      fields.set(name, both(fields.get(name) ?? null, type));
+    const fields = new Map(a.fields.map((field) => [field.name, field]));
+    for (const field of b.fields) {
+      const first = fields.get(field.name);
+      fields.set(field.name, {
+        ...first ?? field,
+        type: known(both(first?.type ?? null, field.type)),
+      });
     }
-    return {
-      kind: "STRUCT",
-      fields: [...fields].map(([name, type]) => ({ name, type: known(type) })),
-    };
+    return { kind: "STRUCT", fields: [...fields.values()] };
   }
   if (a.kind === "ARRAY" && b.kind === "ARRAY") {
     return { kind: "ARRAY", item: known(both(a.item, b.item)) };

@@ -3,7 +3,11 @@
 
 import { castTo } from "../../values/cast.ts";
 import { looksLikeDate } from "../../values/iso_time.ts";
-import { mergeFields, widerType } from "../../values/merge_types.ts";
+import {
+  mergeFields,
+  renamedField,
+  widerType,
+} from "../../values/merge_types.ts";
 import {
   BIGINT,
   DATE_TEXT,
@@ -45,9 +49,16 @@ export async function openParquet(
     columns = addFileColumns(columns, file);
   }
   const folders = sources.map((source) => normalizeNames(foldersOf(source)));
-  for (const name of new Set(folders.flatMap((each) => [...each.keys()]))) {
+  const spellings = new Map(
+    sources.flatMap((source) => [...foldersOf(source).keys()]).map((
+      name,
+    ) => [columnName(name), name]),
+  );
+  for (const name of spellings.keys()) {
     if (columns.some((column) => column.name === name)) continue;
-    columns.push({ name, type: folderType(name, folders) });
+    columns.push(
+      renamedField(spellings.get(name)!, name, folderType(name, folders)),
+    );
   }
 
   async function* batches(scan?: Scan): AsyncGenerator<RowBatch> {
@@ -84,10 +95,14 @@ function addFileColumns(
   return mergeFields(columns, fields, { addsFields: true, others: widen });
 }
 
+function columnName(name: string): string {
+  return isPlainName(name) ? name.toUpperCase() : name;
+}
+
 function normalizeNames(values: FolderValues): FolderValues {
   const renamed = new Map<string, string | null>();
   for (const [name, text] of values) {
-    renamed.set(isPlainName(name) ? name.toUpperCase() : name, text);
+    renamed.set(columnName(name), text);
   }
   return renamed;
 }

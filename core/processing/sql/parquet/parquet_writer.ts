@@ -242,7 +242,10 @@ function encodingOf({ name, type }: Field, isUtc: boolean): Encoding {
           }; CAST it to STRING`,
         );
       }
-      const parts = type.fields.map((field) => encodingOf(field, isUtc));
+      const names = type.fields.map(({ name, spelling }) => spelling ?? name);
+      const parts = type.fields.map(({ type }, index) =>
+        inner(names[index], type)
+      );
       return {
         elements: [
           { ...own, num_children: parts.length },
@@ -254,7 +257,7 @@ function encodingOf({ name, type }: Field, isUtc: boolean): Encoding {
               part,
               index,
             ) => [
-              type.fields[index].name,
+              names[index],
               converted(part, (values as Value[])[index]),
             ]),
           ),

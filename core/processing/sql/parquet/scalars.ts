@@ -4,7 +4,7 @@
 
 import type { SchemaElement } from "hyparquet";
 import { parseFloat16 } from "hyparquet/convert";
-import { encodeHex } from "../../../platform/base/bytes.ts";
+import { decodeUtf8, encodeHex } from "../../../platform/base/bytes.ts";
 import { fromTwosComplement } from "../../schemas/scalars.ts";
 import { preciseText } from "../../values/iso_time.ts";
 import {
@@ -38,7 +38,6 @@ const JULIAN_DAY_OF_1970 = 2_440_588n;
 const DAY_NANOS = 86_400_000_000_000n;
 /** The range of a JavaScript date. */
 const SECONDS_MAX = 8.64e12;
-const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 const plain = (type: SqlType): Scalar => ({
   type,
@@ -109,7 +108,7 @@ export function scalarOf(element: SchemaElement): Scalar {
     case "JSON":
       return {
         type: STRING,
-        convert: (bytes) => UTF8.decode(bytes),
+        convert: (bytes) => decodeUtf8(bytes),
         isOrdered: type === "BYTE_ARRAY",
       };
   }

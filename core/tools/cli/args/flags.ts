@@ -184,10 +184,15 @@ export const OUTPUT_FORMATS = [
   "ndjson",
   "yaml",
   "csv",
+  "raw-csv",
   "name",
 ] as const;
 
 export type OutputFormat = typeof OUTPUT_FORMATS[number];
+
+export function isCsv(format: string): format is "csv" | "raw-csv" {
+  return format === "csv" || format === "raw-csv";
+}
 
 /** The output format flag of every command that prints rows. */
 export const outputFlags = {

@@ -3,7 +3,7 @@
 // JSON forms carry a row's whole object, with its own camelCase names; the
 // others show columns.
 
-import { csvField, withoutFormula } from "../../../platform/base/csv.ts";
+import { csvField } from "../../../platform/base/csv.ts";
 import { jsonText } from "./json_text.ts";
 import type { OutputFormat } from "../args/flags.ts";
 import type { Output } from "../output.ts";
@@ -66,8 +66,11 @@ export async function printRows(
     case "yaml":
       return await out.text(await toYaml(rows));
     case "csv":
+    case "raw-csv":
       await out.line(columns.map(({ field }) => csvField(field)).join(","));
-      for (const row of rows) await out.line(csvLine(row, columns, inertCell));
+      for (const row of rows) {
+        await out.line(csvLine(row, columns, cellGuard(out, format)));
+      }
       return;
     case "name":
       for (const row of rows) {
@@ -106,6 +109,7 @@ export async function printDocument(
     case "yaml":
       return await out.text(await toYaml(marked(out, document)));
     case "csv":
+    case "raw-csv":
       return await printRows(out, format, {
         columns: fields.map((field) => ({ field })),
         nameField: fields[0],
@@ -238,7 +242,7 @@ export function printable(text: string): string {
 export function csvLine(
   row: Row,
   columns: readonly Column[],
-  guard: (text: string) => string = String,
+  guard: (text: string) => string,
 ): string {
   return columns.map(({ field }) => {
     const cell = row[field];
@@ -252,9 +256,17 @@ export async function toYaml(value: unknown): Promise<string> {
   return stringify(value, { lineWidth: 0 });
 }
 
-/** A CSV cell that neither a spreadsheet nor a terminal acts on. Line breaks are quoted. */
-export function inertCell(text: string): string {
-  return text === "-"
-    ? text
-    : withoutFormula(text.replaceAll(/[^\n\r\t]+/g, printable));
+/** For `csv`, makes cells that neither a spreadsheet nor a terminal acts on. */
+export function cellGuard(
+  out: Output,
+  format: "csv" | "raw-csv",
+): (text: string) => string {
+  return format === "raw-csv"
+    ? String
+    : (text) => out.formulas.escape(printableLines(text));
+}
+
+/** As `printable`, but keeps line breaks and tabs, which CSV quotes. */
+export function printableLines(text: string): string {
+  return text.replaceAll(/[^\n\r\t]+/g, printable);
 }
