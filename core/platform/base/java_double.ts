@@ -4,6 +4,7 @@
 export function formatJavaDouble(value: number): string {
   const size = Math.abs(value);
   if (!Number.isFinite(value)) return String(value);
+  if (Object.is(value, -0)) return "-0.0";
   const plain = size === 0 || (size >= 1e-3 && size < 1e7);
   const [digits, exponent] = plain
     ? [String(value)]
