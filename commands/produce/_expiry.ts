@@ -11,7 +11,7 @@ import { configsToCheck } from "../../core/tools/topics/configs_to_check.ts";
 const AGE_MIN_MS = MINUTE_MS;
 
 export class ExpiryCheck {
-  readonly #context: CommandContext;
+  #context: CommandContext;
   readonly #config: Map<string, string>;
   readonly #flags: HarmFlags & { readonly topic: string };
   /** Records with an earlier timestamp need `confirm`. */
@@ -28,6 +28,12 @@ export class ExpiryCheck {
     this.#config = config;
     this.#flags = flags;
     this.#limitMs = flags.yes ? 0 : context.host.clock.wallMs() - AGE_MIN_MS;
+  }
+
+  /** Keeps what the user has accepted, and prints further messages in this context. */
+  continuedIn(context: CommandContext): this {
+    this.#context = context;
+    return this;
   }
 
   /** Whether `confirm` must run before this record is sent. Afterwards, it is false for that record. */

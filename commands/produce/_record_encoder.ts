@@ -25,7 +25,7 @@ import {
   sidesOf,
   withRegistry,
 } from "../../core/tools/registry/registry_access.ts";
-import type { RecordSource } from "./_record_source.ts";
+import type { RecordInputs } from "../../core/tools/cli/formats/line_reader.ts";
 import type { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
 import { newBytes } from "../../core/platform/base/new_bytes.ts";
 
@@ -40,12 +40,17 @@ interface EncodeFlags extends RegistryFlags {
   readonly tombstone: boolean;
 }
 
-export async function encodedSources(
+export interface RecordEncoder {
+  /** `null` if only keys are encoded. */
+  readonly valueSchema: RegisteredSchema | null;
+  encoded(records: RecordInputs): RecordInputs;
+}
+
+export async function openEncoder(
   context: CommandContext,
   config: ReadonlyMap<string, string>,
   flags: EncodeFlags,
-  sources: AsyncIterable<RecordSource>,
-): Promise<AsyncIterable<RecordSource>> {
+): Promise<RecordEncoder> {
   const sides = sidesOf("--encode", flags.encode ?? "value");
   if (sides.includes("key") && flags.key !== undefined) {
     throw new UsageError("--key is not encoded: give the keys in the input");
@@ -63,7 +68,7 @@ export async function encodedSources(
       isFramed: true,
       messageName: side === "value" ? flags.message : null,
     });
-    return { side, id: schema.id, encode };
+    return { side, schema, id: schema.id, encode };
   }));
   const encodeRecord = (
     record: InputRecord | null,
@@ -90,18 +95,18 @@ export async function encodedSources(
     }
     return encoded;
   };
-  return (async function* () {
-    for await (const source of sources) {
-      const { place } = source.records;
-      const next = () => {
-        const given = source.records.next();
+  return {
+    valueSchema: encoders.find(({ side }) => side === "value")?.schema ?? null,
+    encoded: (records) => ({
+      place: records.place,
+      next() {
+        const given = records.next();
         return given instanceof Promise
-          ? given.then((record) => encodeRecord(record, place))
-          : encodeRecord(given, place);
-      };
-      yield { ...source, records: { place, next } };
-    }
-  })();
+          ? given.then((record) => encodeRecord(record, records.place))
+          : encodeRecord(given, records.place);
+      },
+    }),
+  };
 }
 
 async function schemaFor(

@@ -1,4 +1,4 @@
-// The input of `produce`: standard input or files, as formatted text or JSON lines.
+// The input of `produce`: standard input or files, as formatted text, JSON records or rows.
 
 import {
   ByteScanner,
@@ -19,24 +19,34 @@ import {
   parseRecordFormat,
 } from "../../core/tools/cli/formats/record_format.ts";
 import { recordReader } from "../../core/tools/cli/formats/record_reader.ts";
+import { CompressError } from "../../core/platform/compress/compress_error.ts";
+import { unpacked } from "../../core/platform/compress/gunzip_chunks.ts";
 import { NO_HEADERS } from "../../core/platform/record/record.ts";
-import { textStream } from "../../core/tools/cli/formats/text_stream.ts";
+import {
+  textStream,
+  withoutBinaryFile,
+} from "../../core/tools/cli/formats/text_stream.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { type File, HostError } from "../../core/platform/host/host.ts";
 import { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
 import {
   LineReader,
   type RecordInputs,
 } from "../../core/tools/cli/formats/line_reader.ts";
-import {
-  pipeChunks,
-  stdinChunks,
-} from "../../core/tools/records/input_chunks.ts";
 import type { TopicLimit } from "../../core/tools/records/bulk_producer.ts";
 import { inputLimit } from "../../core/tools/records/input_limit.ts";
+import { InputFile } from "./_input_files.ts";
+import type { RecordEncoder } from "./_record_encoder.ts";
+import {
+  ROW_FORMATS,
+  type RowFormat,
+  type RowOptions,
+} from "./_row_formats.ts";
+import type { ReadRows } from "./_row_sources.ts";
 
-export interface SourceOptions {
-  readonly input: "text" | "ndjson" | "kcat";
+export interface SourceOptions extends Omit<RowOptions, "input" | "cellKinds"> {
+  readonly input: "text" | "ndjson" | "kcat" | RowFormat;
+  /** The Protobuf message of the values. */
+  readonly message: string | undefined;
   readonly format: string | undefined;
   /** Separates the key and the value in a line. */
   readonly separator: string | undefined;
@@ -62,18 +72,138 @@ export interface RecordSource {
   readonly shareRead: () => number;
 }
 
-/**
- * The sources that a command line names, opened one after another.
- *
- * @throws {UsageError} Immediately if the options conflict or the format cannot be used
- * for input; while reading, if a record is malformed.
- */
-export function recordSources(
-  context: CommandContext,
-  files: readonly string[],
-  options: SourceOptions,
-): AsyncIterable<RecordSource> {
-  const { input, separator, isSingleTombstone } = options;
+/** The sources that a command line names. */
+export class RecordSources {
+  readonly #context: CommandContext;
+  readonly #options: SourceOptions;
+  readonly #cleanup = new DisposableStack();
+  readonly #files: readonly InputFile[];
+  /** `null` for a format of rows. */
+  readonly #openLines: OpenSource | null;
+  readonly #rows = new Map<InputFile, ReadRows>();
+  readonly #checked = new Set<InputFile>();
+  encoder: RecordEncoder | null = null;
+
+  /** @throws {UsageError} If the options conflict, or the format cannot be used for input. */
+  constructor(
+    context: CommandContext,
+    paths: readonly string[],
+    options: SourceOptions,
+  ) {
+    this.#context = context;
+    this.#options = options;
+    checkRowOptions(options);
+    this.#openLines = isRowFormat(options.input) ? null : lineSources(options);
+    this.#files = (paths.length === 0 ? ["-"] : paths).map((path) =>
+      this.#cleanup.use(new InputFile(context, path))
+    );
+  }
+
+  /** Whether the input has a structure that can be wrong. */
+  get mayCheck(): boolean {
+    const { input, isEncoded, isSingleTombstone } = this.#options;
+    return !isSingleTombstone &&
+      (isEncoded || input !== "text" && input !== "kcat");
+  }
+
+  /** The sources that can be read twice. */
+  async *toCheck(): AsyncIterable<RecordSource> {
+    for (const file of this.#files) {
+      // This saves a pipe of CSV or Parquet in a file.
+      await this.#openRows(file);
+      if (file.isPipe) continue;
+      yield await this.#source(file, () => NaN);
+      this.#checked.add(file);
+      file.release();
+    }
+  }
+
+  /** All sources, opened one after another. A malformed record throws a `UsageError`. */
+  async *all(): AsyncIterable<RecordSource> {
+    if (this.#options.isSingleTombstone) return yield single();
+    const sizes = this.#files.map(({ sizeBytes }) => sizeBytes);
+    const totalBytes = sizes.reduce((sum, size) => sum + size, 0);
+    let doneBytes = 0;
+    for (const [index, file] of this.#files.entries()) {
+      yield await this.#source(
+        file,
+        () => (doneBytes + file.positionBytes) / totalBytes,
+      );
+      doneBytes += sizes[index];
+      file.release();
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#cleanup.dispose();
+  }
+
+  async #source(
+    file: InputFile,
+    shareRead: () => number,
+  ): Promise<RecordSource> {
+    const records = (await this.#openRows(file))?.(this.#checked.has(file)) ??
+      this.#openLines!(file.chunks());
+    return {
+      records: this.encoder?.encoded(records) ?? records,
+      path: file.path,
+      shareRead,
+    };
+  }
+
+  async #openRows(file: InputFile): Promise<ReadRows | null> {
+    const { input, message } = this.#options;
+    if (!isRowFormat(input)) return null;
+    if (!this.#rows.has(file)) {
+      const { openRows } = await import("./_row_sources.ts");
+      const schema = input === "csv" || input === "tsv"
+        ? this.encoder?.valueSchema
+        : null;
+      const cellKinds = schema
+        ? (await import("./_cell_kinds.ts")).cellKindsOf(schema, message)
+        : undefined;
+      const options = { ...this.#options, input, cellKinds };
+      this.#rows.set(
+        file,
+        await openRows(this.#context, file, options, this.#cleanup),
+      );
+    }
+    return this.#rows.get(file)!;
+  }
+}
+
+function isRowFormat(input: string): input is RowFormat {
+  return ROW_FORMATS.includes(input as RowFormat);
+}
+
+function checkRowOptions(options: SourceOptions): void {
+  const { input } = options;
+  if (options.delimiter !== undefined && input !== "csv" && input !== "tsv") {
+    throw new UsageError(
+      "--delimiter needs -i csv; -k separates a key from its value",
+    );
+  }
+  if (isRowFormat(input)) {
+    if (
+      (options.format ?? options.separator) === undefined && !options.isExact &&
+      !options.isEmptyNull
+    ) return;
+    throw new UsageError(
+      `-i ${input} sends each row as a value: omit --format, -k, -Z and --exact; --key-field names the key`,
+    );
+  }
+  for (const flag of ["key-field", "timestamp-field"] as const) {
+    if (options[flag] === undefined) continue;
+    throw new UsageError(
+      `--${flag} needs the format of the rows: add -i with one of ${
+        ROW_FORMATS.join(", ")
+      }`,
+    );
+  }
+}
+
+function lineSources(options: SourceOptions): OpenSource {
+  const { input, separator } = options;
   if (input === "ndjson" && (options.format ?? separator) !== undefined) {
     throw new UsageError(
       "-i ndjson defines the whole record: omit --format and -k",
@@ -88,12 +218,11 @@ export function recordSources(
   if (separator === "") throw new UsageError("-k: expected a separator");
   const format = options.format ??
     (separator === undefined ? "%v\\n" : `%k${escaped(separator)}%v\\n`);
-  const sourceOf = input === "ndjson"
+  return input === "ndjson"
     ? jsonSources(options)
     : input === "kcat"
     ? kcatSources(format, options)
     : textSources(format, options);
-  return isSingleTombstone ? single() : opened(context, files, sourceOf);
 }
 
 type OpenSource = (read: ReadChunk) => RecordInputs;
@@ -103,7 +232,10 @@ function jsonSources(
 ): OpenSource {
   const limit = inputLimit(recordBytesMax, ["json"], findTopicLimit);
   return (read) =>
-    new LineReader(new ByteScanner(textStream(read, "any"), limit), jsonLine);
+    new LineReader(
+      new ByteScanner(textStream(unpackedRecords(read), "any"), limit),
+      jsonLine,
+    );
 }
 
 function kcatSources(format: string, options: SourceOptions): OpenSource {
@@ -116,7 +248,7 @@ function kcatSources(format: string, options: SourceOptions): OpenSource {
     findTopicLimit,
   );
   return (read) =>
-    new LineReader(new ByteScanner(read, limit), (line) => {
+    new LineReader(new ByteScanner(withoutBinaryFile(read), limit), (line) => {
       if (line.start === line.end) return null;
       const record = parse(line) ??
         { key: null, value: partOf(line, line.start), headers: NO_HEADERS };
@@ -133,11 +265,12 @@ function textSources(format: string, options: SourceOptions): OpenSource {
     parts.flatMap(formsOf),
     options.findTopicLimit,
   );
-  const lineEnds = options.isExact
-    ? null
-    : lineEndsOf(parts, options.format !== undefined);
+  const lineEnds = lineEndsOf(parts, options.format !== undefined);
   const open = (read: ReadChunk) => {
-    const text = lineEnds === null ? read : textStream(read, lineEnds);
+    const lines = lineEnds === null ? read : withoutBinaryFile(read);
+    const text = lineEnds === null || options.isExact
+      ? lines
+      : textStream(lines, lineEnds);
     return recordReader(format, new ByteScanner(text, limit), {
       skipsBlankLines: options.separator !== undefined ||
         options.isEncoded && !options.isEmptyNull,
@@ -161,13 +294,13 @@ function escaped(separator: string): string {
   return separator.replaceAll("%", "%%");
 }
 
-async function* single(): AsyncIterable<RecordSource> {
+function single(): RecordSource {
   let record: InputRecord | null = {
     key: null,
     value: null,
     headers: [],
   };
-  yield await Promise.resolve({
+  return {
     path: null,
     shareRead: () => NaN,
     records: {
@@ -178,78 +311,18 @@ async function* single(): AsyncIterable<RecordSource> {
         return given;
       },
     },
-  });
-}
-
-async function* opened(
-  context: CommandContext,
-  files: readonly string[],
-  open: OpenSource,
-): AsyncIterable<RecordSource> {
-  const totalBytes = files.reduce(
-    (sum, path) => sum + sizeOf(context, path),
-    0,
-  );
-  let readBytes = 0;
-  const shareRead = () => readBytes / totalBytes;
-  for (const path of files.length === 0 ? ["-"] : files) {
-    if (path === "-") {
-      const records = open(stdinChunks(context));
-      yield await Promise.resolve({ records, path: null, shareRead });
-      continue;
-    }
-    const pipe = context.process.openPipe?.(path);
-    if (pipe) {
-      try {
-        yield {
-          records: open(pipeChunks(context, pipe.read)),
-          path,
-          shareRead: () => NaN,
-        };
-      } finally {
-        pipe.close();
-      }
-      continue;
-    }
-    let file: File;
-    try {
-      file = context.host.disk.open(path, "read");
-    } catch (error) {
-      if (error instanceof HostError) throw new UsageError(error.message);
-      throw error;
-    }
-    try {
-      const records = open(fileChunks(file, (count) => readBytes += count));
-      yield { records, path, shareRead };
-    } finally {
-      file.close();
-    }
-  }
-}
-
-function sizeOf({ host }: CommandContext, path: string): number {
-  try {
-    return path === "-" ? NaN : host.disk.stat(path)?.sizeBytes ?? NaN;
-  } catch {
-    return NaN; // Opening the file reports the reason.
-  }
-}
-
-/** Each chunk costs several promises, and a larger one would leave the CPU's cache. */
-const FILE_CHUNK_BYTES = 256 * 1024;
-
-function fileChunks(
-  file: File,
-  onRead: (sizeBytes: number) => void,
-): ReadChunk {
-  const chunk = new Uint8Array(FILE_CHUNK_BYTES);
-  let position = 0;
-  return () => {
-    const size = file.readAt(chunk, position);
-    position += size;
-    onRead(size);
-    return Promise.resolve(size === 0 ? null : chunk.subarray(0, size));
   };
+}
+
+/** A dump is often compressed. */
+function unpackedRecords(read: ReadChunk): ReadChunk {
+  const text = withoutBinaryFile(unpacked(read));
+  return () =>
+    text().catch((error) => {
+      throw error instanceof CompressError
+        ? new UsageError(error.message)
+        : error;
+    });
 }
 
 function jsonLine(line: Line, place: InputPlace): InputRecord | null {

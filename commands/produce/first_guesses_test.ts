@@ -10,8 +10,7 @@ Deno.test("input in another tool's form gets a hint", () =>
     for (
       const [flags, stdin, hint] of [
         ["-k user1", "v", /--key sets one key/],
-        ["-i ndjson", '{"value": {"id": 1}}', /\.value \|= tojson/],
-        ["-i ndjson", '{"customer": 1}', /omit -i ndjson/],
+        ["-i ndjson", '{"customer": 1}', /use -i jsonl/],
         [
           "-i ndjson",
           '{"topic": "t", "tstype": "create", "payload": "v"}',

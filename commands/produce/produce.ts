@@ -17,7 +17,12 @@ import { bulkAccessOf, type Producer } from "../../core/client/producer.ts";
 import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { setDeliveryTimeout } from "../../core/tools/connection/delivery_timeout.ts";
 import { Committing } from "./_transactions.ts";
-import { recordSources } from "./_record_source.ts";
+import { RecordSources } from "./_record_source.ts";
+import { ROW_FORMATS } from "./_row_formats.ts";
+import {
+  delimiterFlags,
+  delimiterOf,
+} from "../../core/tools/cli/args/delimiter_flags.ts";
 import { Sending } from "./_sending.ts";
 import {
   LAST_WAIT_MS,
@@ -51,6 +56,18 @@ const FLAGS = {
     value: "SEP",
     doc:
       "Separator between key and value in each line; blank lines are skipped",
+  },
+  "key-field": {
+    kind: "text",
+    value: "NAME",
+    doc:
+      "With rows (-i): the field that holds the key, such as id or customer.id",
+  },
+  "timestamp-field": {
+    kind: "text",
+    value: "NAME",
+    doc:
+      "With rows (-i): the field that holds the timestamp, as ISO 8601 (UTC without a zone), or in seconds or milliseconds since 1970",
   },
   header: {
     kind: "text",
@@ -110,11 +127,12 @@ const FLAGS = {
   input: {
     kind: "choice",
     short: "i",
-    of: ["text", "ndjson", "kcat"],
+    of: ["text", ...ROW_FORMATS, "ndjson", "kcat"],
     default: "text",
     doc:
-      "Input format; kcat skips empty lines, keeps \\r, and sends a null key for a line without the separator, or with -Z for an empty key",
+      "Input format; from csv to parquet, each row becomes a JSON value; ndjson has whole records, as kq consume prints them; kcat skips empty lines, keeps \\r, and sends a null key for a line without the separator, or with -Z for an empty key",
   },
+  ...delimiterFlags,
   format: {
     kind: "text",
     short: "f",
@@ -148,7 +166,9 @@ const FLAGS = {
     value: "NAME",
     doc: "The Protobuf message to encode values as (default: the first)",
   },
-  yes: acceptingFlag("records are older than the topic's retention"),
+  yes: acceptingFlag(
+    "records are older than the topic's retention, or a CSV header looks like a row",
+  ),
   ...dryRunFlags,
   ...registryFlags,
   ...connectionFlags,
@@ -162,7 +182,8 @@ const FLAGS = {
 export default command({
   details: `
     Reads standard input or files, then prints to stderr how many records went to each partition. If
-    a record fails, prints its line number and exits with 1. With --transactional-id, a failure or
+    a record fails, prints its line number and exits with 1. A file of rows or of ndjson may be
+    gzipped. Such a file, or one with a schema, is checked before its first record is sent. With --transactional-id, a failure or
     Ctrl-C aborts the open transaction. A writer that fails looks like the end of the input, so load
     from a file if that matters.`,
   args: [
@@ -187,6 +208,7 @@ export default command({
   examples: [
     "printf 'a\\nb\\n' | kq produce orders",
     "printf 'k1:v1\\n' | kq produce orders -k : -H source=shell -z zstd",
+    "kq produce customers customers.csv -i csv --key-field id",
     "kq consume a --until-end -o ndjson | kq produce b -i ndjson --partitioner key",
     "kq produce orders --transactional-id import --commit-every 1000 orders.txt",
   ],
@@ -250,13 +272,17 @@ export default command({
         "without --encode, --schema or --schema-id",
       );
     }
+    if (flags.key !== undefined && flags["key-field"] !== undefined) {
+      throw new UsageError("--key and --key-field are mutually exclusive");
+    }
     const isSingleTombstone = flags.tombstone && flags.key !== undefined &&
       files.length === 0;
     const isTyped = files.length === 0 && !isSingleTombstone &&
       context.process.stdinIsTerminal && context.process.stderrIsTerminal;
-    let sources = recordSources(context, files, {
-      input: flags.input,
-      format: flags.format,
+    using sources = new RecordSources(context, files, {
+      ...flags,
+      delimiter: delimiterOf(flags),
+      isKeyEncoded: flags.encode === "key" || flags.encode === "both",
       separator: flags["key-separator"],
       isSingleTombstone,
       isExact: flags.exact,
@@ -267,13 +293,8 @@ export default command({
         isEncoded ? null : await uncompressedLimit(context, config, topic),
     });
     if (isEncoded) {
-      const { encodedSources } = await import("./_record_encoder.ts");
-      sources = await encodedSources(
-        context,
-        config,
-        { ...flags, topic },
-        sources,
-      );
+      const { openEncoder } = await import("./_record_encoder.ts");
+      sources.encoder = await openEncoder(context, config, { ...flags, topic });
     } else if (flags.message !== undefined) {
       throw new UsageError("--message needs --encode");
     }
@@ -288,7 +309,15 @@ export default command({
     }
     if (flags["dry-run"]) {
       const { preview } = await import("./_preview.ts");
-      return await preview(context, config, { ...flags, topic }, sources);
+      return await preview(context, config, { ...flags, topic }, sources.all());
+    }
+    const expiry = new ExpiryCheck(context, config, { ...flags, topic });
+    if (sources.mayCheck) {
+      const { checkFiles } = await import("./_check.ts");
+      await checkFiles(context, config, { ...flags, topic }, {
+        sources: sources.toCheck(),
+        expiry,
+      });
     }
     const writer = new BulkProducer(context, config, topic);
     const { producer } = writer;
@@ -306,7 +335,7 @@ export default command({
       key: flags.key === undefined ? undefined : encodeUtf8(flags.key),
       headers,
       isTyped,
-      expiry: new ExpiryCheck(progress.context, config, { ...flags, topic }),
+      expiry: expiry.continuedIn(progress.context),
       emptyIsNull: flags.tombstone,
       intervalMs: flags.rate === undefined ? 0 : 1000 / flags.rate,
       committing: isTransactional
@@ -329,7 +358,7 @@ export default command({
             }`,
           );
         }
-        await sending.sendAll(sources, partitionCount);
+        await sending.sendAll(sources.all(), partitionCount);
       } finally {
         progress.end();
         await finish(context, producer, isTransactional);

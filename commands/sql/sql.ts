@@ -33,6 +33,10 @@ import {
   checkParquetFlags,
   parquetFlags,
 } from "../../core/tools/cli/args/parquet_flags.ts";
+import {
+  delimiterFlags,
+  delimiterOf,
+} from "../../core/tools/cli/args/delimiter_flags.ts";
 import { CommittedTopics } from "./_committed_topics.ts";
 import { httpAsker } from "../../core/tools/connection/http_connections.ts";
 
@@ -61,6 +65,7 @@ const FLAGS = {
     doc: "Output format",
   },
   ...parquetFlags,
+  ...delimiterFlags,
   file: {
     kind: "text",
     short: "f",
@@ -156,6 +161,7 @@ export default withBackupSource(command({
     );
     checkFlags(flags, url);
     checkParquetFlags(flags);
+    const delimiter = delimiterOf(flags);
     const addFunctions = await loadFunctions(context, flags.functions);
     const screen = new SqlScreen(
       context,
@@ -182,6 +188,7 @@ export default withBackupSource(command({
             analyzes: flags.analyze,
             allowsPartial: flags["allow-partial"],
             isShell: script === null,
+            delimiter,
             addFunctions,
           })
           : new RemoteBackend(own, {
@@ -227,11 +234,16 @@ function checkFlags(flags: Flags, url: string | undefined): void {
       "give --functions to kq sql server, which runs the queries",
     );
   }
-  const local =
-    (["until-end", "to-offset", "analyze", "schema-registry"] as const).find((
-      name,
-    ) => flags[name]) ??
-      (flags["from-offset"] === "earliest" ? null : "from-offset");
+  const local = ([
+    "until-end",
+    "to-offset",
+    "analyze",
+    "schema-registry",
+    "delimiter",
+  ] as const).find((
+    name,
+  ) => flags[name]) ??
+    (flags["from-offset"] === "earliest" ? null : "from-offset");
   if (local !== null) {
     throw new UsageError(
       `--${local} cannot be used with a server, where queries end unless ` +

@@ -18,7 +18,7 @@ import {
   encodeLatin1,
   encodeUtf8,
 } from "../../platform/base/bytes.ts";
-import { byteOrderMark, decodeText } from "../../platform/base/decode_text.ts";
+import { asUtf8 } from "../../platform/base/decode_text.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import type { ConfigKeeper } from "./configurations.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum_config.ts";
@@ -116,7 +116,7 @@ export class ConfigFiles implements ConfigKeeper {
     const { disk, path, selfId } = this.#options;
     // Read as bytes, so that all characters are preserved, also in comments.
     const bytes = readBytes(disk, path);
-    const text = decodeLatin1(withoutMark(bytes));
+    const text = decodeLatin1(asUtf8(bytes));
     const hasClient = config.members.get(selfId)?.client != null;
     const kept: string[] = [];
     let isContinued = false;
@@ -184,12 +184,4 @@ function readBytes(disk: Disk, path: string): Uint8Array {
   } finally {
     file.close();
   }
-}
-
-/** The same text in a form that lines can be appended to: UTF-8 cannot be appended to UTF-16. */
-function withoutMark(bytes: Uint8Array): Uint8Array {
-  const mark = byteOrderMark(bytes);
-  return mark === null || mark.encoding === "utf-8"
-    ? bytes.subarray(mark?.sizeBytes ?? 0)
-    : encodeUtf8(decodeText(bytes));
 }

@@ -7,12 +7,8 @@
 //
 // Source: observed in testdata/log/kafka-data.tar.gz; Kafka's kafka-cluster layout.
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
-import {
-  decodeText,
-  EncodingError,
-  isUnmarkedUtf16,
-} from "../../platform/base/decode_text.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { decodeLines } from "../../platform/config/properties.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import type { Disk } from "../../platform/host/host.ts";
 import { readWhole } from "../../platform/host/replace_file.ts";
@@ -57,7 +53,7 @@ export function readMetaProperties(
   const bytes = readWhole(disk, path);
   if (bytes === null) return null;
   const values = new Map<string, string>();
-  for (const line of textOf(bytes, path).split(/\r\n|\r|\n/)) {
+  for (const line of decodeLines(bytes, path)) {
     const match = /^\s*([^#!=:\s]+)\s*[=:]\s*(.*?)\s*$/.exec(line);
     if (match !== null) values.set(match[1], match[2]);
   }
@@ -78,18 +74,6 @@ export function readMetaProperties(
       { directoryId: values.get("directory.id") }),
     ...(version === "1" && { isKraft: true }),
   };
-}
-
-/** Operators edit the cluster id by hand, and their editor chooses the encoding. */
-function textOf(bytes: Uint8Array, path: string): string {
-  try {
-    return decodeText(bytes);
-  } catch (error) {
-    if (!(error instanceof EncodingError)) throw error;
-    // Characters from other code pages occur only in comments.
-    if (!isUnmarkedUtf16(bytes)) return decodeUtf8Lossy(bytes);
-    throw new ConfigError(`"${path}": ${error.message}`);
-  }
 }
 
 /**

@@ -13,12 +13,7 @@
 // So is a file of UTF-16 that says so.
 
 import { decodeLatin1, decodeUtf8, encodeLatin1 } from "../base/bytes.ts";
-import {
-  byteOrderMark,
-  decodeText,
-  EncodingError,
-  isUnmarkedUtf16,
-} from "../base/decode_text.ts";
+import { asUtf8, EncodingError } from "../base/decode_text.ts";
 import {
   ConfigError,
   type ConfigPosition,
@@ -75,22 +70,15 @@ export function parseProperties(
   return { texts, positions, doubts };
 }
 
-/** PowerShell writes UTF-16 with a byte order mark. */
-function decodeLines(bytes: Uint8Array, source: string): string[] {
-  const mark = byteOrderMark(bytes);
-  if (isUnmarkedUtf16(bytes) || (mark !== null && mark.encoding !== "utf-8")) {
-    return utf16Text(bytes, source).split(LINE_END);
-  }
-  // No byte of a multi-byte UTF-8 character is a line terminator.
-  return decodeLatin1(bytes.subarray(mark?.sizeBytes ?? 0)).split(LINE_END)
-    .map(decodeLine);
-}
-
-const LINE_END = /\r\n|\r|\n/;
-
-function utf16Text(bytes: Uint8Array, source: string): string {
+/**
+ * The lines of a `.properties` file.
+ *
+ * @throws {ConfigError} If it is invalid UTF-16, or lacks the byte order mark of that.
+ */
+export function decodeLines(bytes: Uint8Array, source: string): string[] {
   try {
-    return decodeText(bytes);
+    // No byte of a multi-byte UTF-8 character is a line terminator.
+    return decodeLatin1(asUtf8(bytes)).split(/\r\n|\r|\n/).map(decodeLine);
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
     throw new ConfigError(error.message, {

@@ -14,6 +14,7 @@ import { ExitError, UsageError } from "./usage_error.ts";
 export type Harm =
   | "delete records for good"
   | "write records that expire at once"
+  | "take a row for the header"
   | "skip unread records"
   | "leave records behind"
   | "send records twice"

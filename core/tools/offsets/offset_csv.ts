@@ -6,7 +6,12 @@
 // A header line with these names defines the column order and may name other columns.
 // Empty lines are skipped.
 
-import { splitCsvLine } from "../../platform/base/csv.ts";
+import { isFormula, splitCsvLine } from "../../platform/base/csv.ts";
+import {
+  sampleRows,
+  SEPARATORS,
+  tableHeight,
+} from "../../platform/base/csv_separator.ts";
 import { type Int64, toInt64 } from "../../platform/base/int64.ts";
 import type { Output } from "../cli/output.ts";
 import { csvLine } from "../cli/formats/rows.ts";
@@ -80,6 +85,10 @@ export async function offsetCsv(
       csvLine(
         { group, topic, partition, offset, [METADATA]: encoded },
         columns,
+        (text) =>
+          isFormula(text.replace(/^'+/, ""))
+            ? out.formulas.mark(text, "kq offset import removes it")
+            : text,
       ),
     );
   }
@@ -132,7 +141,8 @@ export function parseOffsetCsv(
           : `expected ${header.length} fields, as in the first line`,
       );
     }
-    const cell = (name: string) => cells[names.indexOf(name)];
+    const cell = (name: string) =>
+      withoutApostrophe(cells[names.indexOf(name)]);
     const [topic, partition, offset] = FIELDS[3].map(cell);
     if (!/^\d{1,9}$/.test(partition) || !/^\d{1,19}$/.test(offset)) {
       throw wrong("expected integers for partition and offset");
@@ -193,18 +203,24 @@ function rowsOf(text: string): string[] {
   return rows;
 }
 
+/** Reverses the escape of a formula. */
+function withoutApostrophe(cell: string): string {
+  return cell?.startsWith("'") && isFormula(cell.replace(/^'+/, ""))
+    ? cell.slice(1)
+    : cell;
+}
+
 /** Names of columns, in any order and with others between them; `null` for a line of offsets. */
 function headerOf(cells: readonly string[]): string[] | null {
   const names = cells.map((cell) => cell.toLowerCase());
   return FIELDS[3].every((name) => names.includes(name)) ? names : null;
 }
 
-// The separator of a spreadsheet depends on its locale. No topic name contains a
-// semicolon or a tab, and a line with commas is comma-separated.
+/** The separator of a spreadsheet depends on its locale. Kafka's own, the comma, is tried first. */
 function separatorOf(line: string): string {
-  const isList = (separator: string) =>
-    !line.includes(",") && splitLine(line, separator).length >= 3;
-  return [";", "\t"].find(isList) ?? ",";
+  return SEPARATORS.find((each) =>
+    tableHeight(sampleRows([line], each), 3) > 0
+  ) ?? ",";
 }
 
 function splitLine(line: string, separator: string): string[] {

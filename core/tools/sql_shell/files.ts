@@ -4,7 +4,6 @@
 import type { CommandContext } from "../cli/command.ts";
 import type { OffsetExpression } from "../cli/expressions/offset_expression.ts";
 import { UsageError } from "../cli/usage_error.ts";
-import { decompress } from "../../platform/compress/codecs.ts";
 import { type Input, inputOf } from "../../processing/sql/cluster/cluster.ts";
 import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
 import { streamOfColumns } from "../../processing/sql/input/derived_records.ts";
@@ -46,13 +45,7 @@ export async function fileInput(
   const opener = (lists: () => Lists) => (span: Span) =>
     withoutLaterRecords(inputOf(within(context, lists(), span)), span);
   if (!isParquetPath(disk, path)) {
-    const file = openFile(
-      disk,
-      path,
-      at,
-      (bytes) => decompress("gzip", bytes, { maxBytes: 2 ** 30 }),
-      inference,
-    );
+    const file = await openFile(disk, path, at, inference);
     const { prefix } = inference;
     return {
       ...file,

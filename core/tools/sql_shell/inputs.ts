@@ -77,7 +77,10 @@ export interface LocalCluster {
   close(): Promise<void>;
 }
 
-type Named = Pick<SourceName, "name" | "at"> & Partial<SourceName>;
+type Named = Pick<SourceName, "name" | "at"> & Partial<SourceName> & {
+  /** Whether the statement writes to it. */
+  readonly isTarget?: boolean;
+};
 
 /** Opens a file or a subquery. */
 type Opener = (span: Span, scan?: Scan) => Input;
@@ -105,6 +108,8 @@ export class SqlInputs {
     addFunctions: (sqlContext: SqlContext) => SqlContext,
     /** False in the shell, which must survive Ctrl-C. */
     readonly mayExit: boolean,
+    /** Separates the cells of CSV files; by default it is detected. */
+    readonly delimiter?: string,
   ) {
     const { host } = context;
     this.sqlContext = addFunctions(
@@ -176,7 +181,11 @@ export class SqlInputs {
       }
     } else if ("query" in statement) await this.#declareAll(statement.query);
     if ("into" in statement) {
-      await this.#declare({ name: statement.into, at: statement.at });
+      await this.#declare({
+        name: statement.into,
+        at: statement.at,
+        isTarget: true,
+      });
     }
     if (statement.kind === "describe" && statement.what === "source") {
       await this.#declare(statement);
@@ -224,7 +233,10 @@ export class SqlInputs {
     if (
       span.from.kind !== "earliest" || span.to !== null || from.asOf !== null
     ) return null;
-    const file = await fileInput(this.context, name, at, { prefix });
+    const file = await fileInput(this.context, name, at, {
+      prefix,
+      delimiter: this.delimiter,
+    });
     return this.#table(file.source, file.hasMetadata, span, file.open);
   }
 
@@ -303,11 +315,14 @@ export class SqlInputs {
     if (this.catalog.sources.has(name)) return;
     this.#inferred.set(name, false);
     const source = query
-      ? this.#subquery(name, query)
+      ? await this.#subquery(name, query)
       : isFile
-      ? this.#file(name, at, witnesses)
-      : this.#topic(name, witnesses);
-    this.catalog.sources.set(name, await source);
+      ? await this.#file(name, at, witnesses)
+      : await this.#topic(named, witnesses);
+    this.catalog.sources.set(
+      name,
+      query || isFile ? { ...source, hasNoTopic: true } : source,
+    );
   }
 
   async #subquery(name: string, query: Query): Promise<Source> {
@@ -336,7 +351,7 @@ export class SqlInputs {
       this.context,
       path,
       at,
-      { witnesses },
+      { witnesses, delimiter: this.delimiter },
       (close) => this.#closers.push(close),
     );
     for (const note of notes) this.context.note(printable(note));
@@ -345,7 +360,10 @@ export class SqlInputs {
     return source;
   }
 
-  async #topic(name: string, complete?: Witnesses): Promise<Source> {
+  async #topic(
+    { name, at, isTarget }: Named,
+    complete?: Witnesses,
+  ): Promise<Source> {
     const topics = await this.cluster.topics();
     const topic = await topics.find(name);
     const span = this.#spans.widest(name);
@@ -362,6 +380,16 @@ export class SqlInputs {
       ? witnesses.samples
       : await topics.sample(topic, span);
     if (samples.length === 0 && !isBounded) {
+      if (isTarget) {
+        throw new SqlError(
+          `topic ${topic} is empty, so its columns are not known: declare them with CREATE STREAM, ` +
+            `or load a file with kq produce ${topic} FILE -i csv`,
+          at,
+        );
+      }
+      this.context.note(
+        `waiting for the first record of ${topic}, to infer its columns`,
+      );
       const input = await topics.read(topic, {
         from: "earliest",
         hasEnd: false,

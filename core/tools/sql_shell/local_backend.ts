@@ -57,6 +57,8 @@ interface LocalOptions {
   readonly analyzes: boolean;
   readonly allowsPartial: boolean;
   readonly isShell: boolean;
+  /** `--delimiter` */
+  readonly delimiter?: string;
   readonly addFunctions: (sqlContext: SqlContext) => SqlContext;
 }
 
@@ -74,6 +76,7 @@ export class LocalBackend implements Backend {
       options.cluster,
       options.addFunctions,
       !options.isShell,
+      options.delimiter,
     );
   }
 

@@ -50,6 +50,7 @@ interface Environment {
   readonly catalog: Catalog;
   readonly sqlContext: SqlContext;
   readonly schemas: Schemas;
+  readonly delimiter?: string;
   readonly cluster: { topics(): Promise<SqlTopics> };
 }
 
@@ -72,7 +73,10 @@ export async function runOnPrefix(
     const prefix = new Prefix(maxBytes);
     try {
       const input = from.isFile
-        ? await fileInput(inputs.context, from.name, from.at, { prefix })
+        ? await fileInput(inputs.context, from.name, from.at, {
+          prefix,
+          delimiter: inputs.delimiter,
+        })
           .then((file) => ({ ...file, open: file.openPrefix! }))
         : await topicInput(from, span, prefix, inputs);
       if (!prefix.isFull) return null;

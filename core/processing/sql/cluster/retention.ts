@@ -37,9 +37,9 @@ export function inputConfigs(
   kind: Source["what"] = "STREAM",
 ): Promise<(TopicConfigs | null)[]> {
   return Promise.all(
-    sourcesOf(plan).filter(({ what }) => what === kind).map(({ topic }) =>
-      cluster.configs(topic)
-    ),
+    sourcesOf(plan).filter(({ what, hasNoTopic }) =>
+      what === kind && !hasNoTopic
+    ).map(({ topic }) => cluster.configs(topic)),
   );
 }
 

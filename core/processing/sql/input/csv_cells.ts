@@ -1,78 +1,101 @@
 // Finds the cells of a CSV row in its bytes, so that only the cells a query reads are decoded.
 
-import { decodeUtf8, decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
 import { sliceText } from "../../values/json_scan.ts";
-import { cellsOf } from "../formats/delimited.ts";
 import { RecordError } from "../formats/format.ts";
 
-const [QUOTE, MINUS, POINT, ZERO] = [0x22, 0x2d, 0x2e, 0x30];
+const [SPACE, QUOTE, MINUS, POINT, ZERO] = [0x20, 0x22, 0x2d, 0x2e, 0x30];
 /** A DOUBLE holds this many digits, and their power of ten, exactly. */
 const DIGITS_MAX = 15;
 
 export class CsvCells {
   /** Whether the last result of `number` had a decimal point. */
   hasPoint = false;
+  /** The range of each cell in the row, without its outer quotes. */
+  readonly starts: Int32Array;
+  readonly ends: Int32Array;
+  /** 1 for a cell in quotes, in which each quote is doubled. */
+  readonly areQuoted: Uint8Array;
   readonly #code: number;
-  /** Cell n lies between `#bounds[n] + 1` and `#bounds[n + 1]`. */
-  readonly #bounds: Int32Array;
+  readonly #isSpaced: boolean;
   #bytes: Uint8Array = new Uint8Array(0);
-  /** The cells of a row that has quotes or is not ASCII. */
-  #texts: readonly string[] | null = null;
 
-  /** @param isLossy Whether invalid UTF-8 is replaced instead of rejected. */
-  constructor(
-    readonly delimiter: string,
-    columnCount: number,
-    readonly isLossy = false,
-  ) {
+  constructor(delimiter: string, header: readonly string[]) {
     this.#code = delimiter.charCodeAt(0);
-    this.#bounds = new Int32Array(columnCount + 1).fill(-1);
+    this.#isSpaced = header.length > 1 &&
+      header.slice(1).every((cell) => cell.startsWith(" "));
+    this.starts = new Int32Array(header.length);
+    this.ends = new Int32Array(header.length);
+    this.areQuoted = new Uint8Array(header.length);
   }
 
   /**
-   * Starts a row, and returns its number of cells.
+   * Starts a row of valid UTF-8. If the header has a space after each delimiter, so may the row.
    *
-   * @throws {RecordError} If a quote is not closed, or the row is not UTF-8.
+   * @returns Its number of cells; -1 if a cell continues after its closing quote, or has none.
    */
-  open(bytes: Uint8Array): number {
-    const bounds = this.#bounds;
+  split(bytes: Uint8Array): number {
+    const { starts, ends, areQuoted } = this;
     const code = this.#code;
-    const { length } = bytes;
-    let count = 0;
-    for (let at = 0; at < length; at++) {
-      const byte = bytes[at];
-      if (byte === QUOTE || byte >= 0x80) return this.#openText(bytes);
-      if (byte === code && ++count < bounds.length) bounds[count] = at;
+    const { length } = this.#bytes = bytes;
+    for (let count = 0, at = 0;; at++) {
+      if (this.#isSpaced && count > 0 && bytes[at] === SPACE) at++;
+      const isQuoted = at < length && bytes[at] === QUOTE;
+      const start = isQuoted ? ++at : at;
+      let end: number;
+      if (isQuoted) {
+        for (; at < length; at++) {
+          if (bytes[at] !== QUOTE) continue;
+          if (at + 1 === length || bytes[at + 1] !== QUOTE) break;
+          at++;
+        }
+        if (at >= length) return -1;
+        end = at++;
+        while (at < length && bytes[at] === SPACE && code !== SPACE) at++;
+        if (at < length && bytes[at] !== code) return -1;
+      } else {
+        while (at < length && bytes[at] !== code) at++;
+        end = at;
+      }
+      if (count < starts.length) {
+        starts[count] = start;
+        ends[count] = end;
+        areQuoted[count] = isQuoted ? 1 : 0;
+      }
+      count++;
+      if (at >= length) return count;
     }
-    if (++count < bounds.length) bounds[count] = length;
-    this.#bytes = bytes;
-    this.#texts = null;
-    return count;
   }
 
-  #openText(bytes: Uint8Array): number {
-    let text: string;
-    try {
-      text = this.isLossy ? decodeUtf8Lossy(bytes) : decodeUtf8(bytes);
-    } catch {
-      throw new RecordError("the row is not UTF-8; save the file as UTF-8");
+  /** As `split`. @throws {RecordError} Unless the row has a cell for each column. */
+  open(bytes: Uint8Array): void {
+    const count = this.split(bytes), { length } = this.starts;
+    if (count === length) return;
+    throw new RecordError(
+      count < 0
+        ? 'a quote in a cell is not closed, or not doubled; write "" for a quote inside quotes'
+        : `${count} values for ${length} columns; correct the row, or name the separator with --delimiter`,
+    );
+  }
+
+  /** Whether all cells of the row are empty. */
+  get isEmpty(): boolean {
+    const { starts, ends } = this;
+    for (let column = 0; column < starts.length; column++) {
+      if (starts[column] < ends[column]) return false;
     }
-    return (this.#texts = cellsOf(text, this.delimiter)).length;
+    return true;
   }
 
   text(column: number): string {
-    const bounds = this.#bounds;
-    return this.#texts === null
-      ? sliceText(this.#bytes, bounds[column] + 1, bounds[column + 1])
-      : this.#texts[column];
+    const text = sliceText(this.#bytes, this.starts[column], this.ends[column]);
+    return this.areQuoted[column] === 1 ? text.replaceAll('""', '"') : text;
   }
 
   /** The value of a short, plain number such as `-12.5`; NaN if `text` must be parsed instead. */
   number(column: number): number {
-    if (this.#texts !== null) return NaN;
     const bytes = this.#bytes;
-    const start = this.#bounds[column] + 1;
-    const end = this.#bounds[column + 1];
+    const start = this.starts[column];
+    const end = this.ends[column];
     if (start === end || end - start > DIGITS_MAX) return NaN;
     const first = bytes[start] === MINUS ? start + 1 : start;
     // A leading zero marks a code, such as 007.

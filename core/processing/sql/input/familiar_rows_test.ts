@@ -2,8 +2,9 @@
 
 import { deepEqual, ok } from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { fileChunks } from "../../../platform/base/read_chunk.ts";
 import { inferCsv } from "./infer_csv.ts";
-import { csvRowEnd, type ReadAt, textRows } from "./text_rows.ts";
+import { csvRowEnd, textRows } from "./text_rows.ts";
 
 const LATE_ROWS = [
   "1.5,1.5,true,x,",
@@ -16,31 +17,38 @@ const LATE_ROWS = [
   "\n\n-,1e3,true,x,",
 ];
 
-function infer(text: string, usesRuns: boolean) {
+async function infer(text: string, usesRuns: boolean) {
   const bytes = encodeUtf8(text);
-  const read: ReadAt = (target, position) => {
+  const read = fileChunks((target, position) => {
     const part = bytes.subarray(position, position + target.length);
     target.set(part);
     return part.length;
-  };
+  });
   let recordCount = 0;
-  const { source, notes } = inferCsv("t.csv", [..."abcde"], function* (runs) {
-    const own = usesRuns ? runs : undefined;
-    for (const list of textRows(read, "t.csv", csvRowEnd(","), 0, own)) {
-      recordCount += list.length;
-      yield list;
-    }
-  }, ",");
+  const { source, notes } = await inferCsv(
+    "t.csv",
+    [..."abcde"],
+    async function* (runs) {
+      const own = usesRuns ? runs : undefined;
+      for await (
+        const list of textRows(read, "t.csv", csvRowEnd(","), 0, own)
+      ) {
+        recordCount += list.length;
+        yield list;
+      }
+    },
+    ",",
+  );
   return { result: [source.values, notes], recordCount };
 }
 
-Deno.test("a late row counts, also between runs of familiar rows", () => {
+Deno.test("a late row counts, also between runs of familiar rows", async () => {
   for (const [index, late] of LATE_ROWS.entries()) {
     const end = index % 2 === 0 ? "\n" : "\r\n";
     const rows = ['-12,0.25,false,"a,""b""",', ",3,,é,", ""].join(end);
     const text = rows.repeat(index === 0 ? 8000 : 1500) + late + end +
       rows.repeat(200);
-    const [fast, slow] = [infer(text, true), infer(text, false)];
+    const [fast, slow] = [await infer(text, true), await infer(text, false)];
     deepEqual(fast.result, slow.result, late);
     ok(fast.recordCount < slow.recordCount - 500, late);
   }

@@ -1,6 +1,9 @@
 // Files as streams: CSV, NDJSON, and the log of a partition whose broker is stopped.
 
-import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
+import {
+  fileChunks,
+  type ReadChunk,
+} from "../../../platform/base/read_chunk.ts";
 import {
   type Disk,
   type File,
@@ -12,24 +15,16 @@ import {
   recordsOfBatch,
 } from "../../../platform/record/record_stream.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
-import { cellsOf } from "../formats/delimited.ts";
+import { RecordError } from "../formats/format.ts";
 import { likelyName } from "../likely_name.ts";
 import type { Source } from "../plan/source.ts";
 import { SqlError } from "../sql_error.ts";
 import { inferSource } from "./infer_columns.ts";
-import { delimiterOf, inferCsv } from "./infer_csv.ts";
+import { openCsv } from "./csv_file.ts";
+import { inferCsv } from "./infer_csv.ts";
 import { inferenceNotes } from "./inference_notes.ts";
 import type { Prefix } from "./prefix.ts";
-import {
-  csvRowEnd,
-  type Gunzip,
-  lineEnd,
-  objectEnd,
-  openText,
-  type ReadAt,
-  type Runs,
-  textRows,
-} from "./text_rows.ts";
+import { firstText, lineEnd, objectEnd, textRows } from "./text_rows.ts";
 import { Witnesses } from "./witnesses.ts";
 import {
   fileNameOf,
@@ -40,7 +35,9 @@ import {
 interface FileStream {
   readonly source: Source;
   /** Each list as it comes from the disk. */
-  records(): Iterable<readonly TopicRecord[]>;
+  records():
+    | Iterable<readonly TopicRecord[]>
+    | AsyncIterable<readonly TopicRecord[]>;
   /** True for a log, whose records have keys and timestamps. */
   readonly hasMetadata: boolean;
   /** Messages for standard error. */
@@ -49,26 +46,27 @@ interface FileStream {
 
 const CHUNK_BYTES = 1024 * 1024;
 
-/** Which records the columns are inferred from; by default, all. */
+/** How the columns are inferred; by default, from all records. */
 export interface Inference {
   /** Is filled with the first records, and only these are inferred from. */
   readonly prefix?: Prefix;
   /** Of all records of a JSON file or a log, which then is not read. */
   readonly witnesses?: Witnesses;
+  /** Separates the cells of a CSV file; by default it is detected. */
+  readonly delimiter?: string;
 }
 
 export function isCsvPath(path: string): boolean {
   return /\.(csv|tsv)(\.gz)?$/i.test(path);
 }
 
-/** @throws {SqlError} If the file does not exist or is empty. */
-export function openFile(
+/** @throws {SqlError} If the file does not exist. */
+export async function openFile(
   disk: Disk,
   path: string,
   at: number,
-  gunzip: Gunzip,
-  { prefix, witnesses }: Inference = {},
-): FileStream {
+  inference: Inference = {},
+): Promise<FileStream> {
   const info = disk.stat(path);
   if (info === null) {
     const folder = folderOf(path);
@@ -77,33 +75,45 @@ export function openFile(
     throw new SqlError(`there is no file ${path}${near}`, at);
   }
   if (info.isDirectory || path.endsWith(".log")) {
-    return logStream(disk, path, info.isDirectory, at, { prefix, witnesses });
+    return await logStream(disk, path, info.isDirectory, at, inference);
   }
-  const read = openText(disk, path, gunzip);
-  const chunk = new Uint8Array(64 * 1024);
-  const head = decodeUtf8Lossy(chunk.subarray(0, read(chunk, 0)));
-  if (isCsvPath(path)) {
-    return csvStream(read, head, path, at, prefix);
+  const readAt = (target: Uint8Array, position: number): number => {
+    const file = disk.open(path, "read");
+    try {
+      return file.readAt(target, position);
+    } finally {
+      file.close();
+    }
+  };
+  if (info.sizeBytes === 0 && readAt(new Uint8Array(1), 0) > 0) {
+    throw new RecordError(
+      `${path} is a pipe or device, and kq reads a file more than once; save the data to a file`,
+    );
   }
+  const open = () => fileChunks(readAt);
+  if (isCsvPath(path)) return await csvStream(open, path, inference);
   // A JSON array, or objects that span several lines.
-  const rowEnd = /^\s*(\[\s*(\{|\]\s*$)|\{\s*[\r\n])/.test(head)
-    ? objectEnd
-    : lineEnd;
-  return inferred(path, () => textRows(read, path, rowEnd), false, {
-    prefix,
-    witnesses,
-  });
+  const rowEnd =
+    /^\s*(\[\s*(\{|\]\s*$)|\{\s*[\r\n])/.test(await firstText(open(), path))
+      ? objectEnd
+      : lineEnd;
+  return await inferred(
+    path,
+    () => textRows(open(), path, rowEnd),
+    false,
+    inference,
+  );
 }
 
-function inferred(
+async function inferred(
   path: string,
   records: FileStream["records"],
   hasMetadata: boolean,
   { prefix, witnesses }: Inference,
-): FileStream {
+): Promise<FileStream> {
   if (witnesses === undefined) {
     witnesses = new Witnesses(path);
-    for (const list of prefix?.fill(records) ?? records()) {
+    for await (const list of prefix?.fill(records) ?? records()) {
       for (const record of list) witnesses.add(record);
     }
   }
@@ -127,56 +137,29 @@ export function fileRecord(value: Uint8Array, offset: number): TopicRecord {
   };
 }
 
-function csvStream(
-  read: ReadAt,
-  head: string,
+async function csvStream(
+  open: () => ReadChunk,
   path: string,
-  at: number,
-  prefix?: Prefix,
-): FileStream {
-  const lines = head.split(/[\r\n]+/).filter((line) => !/^ *$/.test(line));
-  if (lines.length === 0) {
-    throw new SqlError(
-      `${path} is empty; its first line must name the columns`,
-      at,
-    );
-  }
-  const declared = /^sep=(.)$/i.exec(lines[0])?.[1];
-  // A title has one cell at most, and a header without empty or numeric cells follows it.
-  const isTitle = (line: string) => /^[^,;\t|]*[,;\t|]*$/.test(line);
-  const candidate = lines.slice(0, 10).findIndex((line, index) =>
-    !isTitle(line) && (index > 0 || declared === undefined)
-  );
-  const isHeader = candidate > 0 && candidate + 1 < lines.length &&
-    lines.slice(candidate, candidate + 3).every((line) => !isTitle(line)) &&
-    lines[candidate].split(delimiterOf(lines[candidate])).every((cell) =>
-      /\p{L}/u.test(cell)
-    );
-  const titleCount = isHeader ? candidate : Number(declared !== undefined);
-  const header = lines[titleCount] ?? "";
-  const hasDecimalCommas = isTitle(header) &&
-    lines.some((line) => /^-?\d+,\d+$/.test(line));
-  const delimiter = declared ??
-    (hasDecimalCommas && !header.includes(",") ? ";" : delimiterOf(header));
-  const rows = (skippedCount: number, runs?: Runs) =>
-    textRows(read, path, csvRowEnd(delimiter), skippedCount, runs);
-  const [names = []] = rows(titleCount).flatMap((list) => list).map((
-    { value },
-  ) => cellsOf(decodeUtf8Lossy(value!), delimiter));
-  const records = () => rows(titleCount + 1);
-  const { source, notes } = inferCsv(
+  { prefix, delimiter }: Inference,
+): Promise<FileStream> {
+  const isTsv = /\.tsv(\.gz)?$/i.test(path);
+  const file = await openCsv(
+    open,
     path,
-    names,
-    (runs) => prefix?.fill(records) ?? rows(titleCount + 1, runs),
-    delimiter,
+    delimiter ?? (isTsv ? "\t" : undefined),
+  );
+  const records = () => file.rows();
+  const { source, notes } = await inferCsv(
+    path,
+    file.header,
+    (runs) => prefix?.fill(records) ?? file.rows(runs),
+    file.delimiter,
   );
   return {
     source,
     records,
     hasMetadata: false,
-    notes: isHeader
-      ? [`${path}: skipped ${titleCount} line(s) above the header`, ...notes]
-      : notes,
+    notes: [...file.notes, ...notes],
   };
 }
 
@@ -187,7 +170,7 @@ function logStream(
   isFolder: boolean,
   at: number,
   inference: Inference,
-): FileStream {
+): Promise<FileStream> {
   const folder = withoutTrailingSlash(path);
   const files = isFolder
     ? disk.list(folder).filter((name) => name.endsWith(".log"))

@@ -1,7 +1,7 @@
 // The columns of a CSV file: names from its first line, types from those after it.
 
 import { cellReader, delimited } from "../formats/delimited.ts";
-import { type Format, RecordError } from "../formats/format.ts";
+import { type Format } from "../formats/format.ts";
 import { CsvCells } from "./csv_cells.ts";
 import { familiarRows } from "./familiar_rows.ts";
 import { NumberPoints } from "./number_points.ts";
@@ -24,30 +24,40 @@ import {
 } from "../../values/sql_type.ts";
 import { looksLikeDate, looksLikeTimestamp } from "../../values/iso_time.ts";
 
-/** The most frequent delimiter in a file's first line. */
-export function delimiterOf(line: string): string {
-  const counts = [",", ";", "\t", "|"].map((delimiter) => ({
-    delimiter,
-    count: line.split(delimiter).length,
-  }));
-  return counts.reduce((best, one) => one.count > best.count ? one : best)
-    .delimiter;
+export interface InferredCsv {
+  readonly source: Source;
+  /** Warnings for standard error. */
+  readonly notes: readonly string[];
+  /** For each column, its first number whose point may separate thousands, with its place. */
+  readonly ambiguousCells: readonly (string | null)[];
+  /** Whether the header looks like a row. */
+  readonly isHeaderData: boolean;
 }
 
-/**
- * @param read Reads the rows below the header.
- * @returns The source, and warnings for standard error.
- */
-export function inferCsv(
+/** The names in a header, made unique. */
+export function columnNames(
+  header: readonly string[],
+  spell: (text: string) => string = (text) => text,
+): string[] {
+  const names = new Set<string>();
+  for (const [index, cell] of header.entries()) {
+    let name = spell(cell.trim()) || `COLUMN_${index + 1}`;
+    while (names.has(name)) name += "_";
+    names.add(name);
+  }
+  return [...names];
+}
+
+/** @param read Reads the rows below the header. */
+export async function inferCsv(
   path: string,
   header: readonly string[],
-  read: (runs: Runs) => Iterable<readonly TopicRecord[]>,
+  read: (runs: Runs) => AsyncIterable<readonly TopicRecord[]>,
   delimiter: string,
-): { readonly source: Source; readonly notes: readonly string[] } {
-  const seen = new Set<string>();
+): Promise<InferredCsv> {
   const types = header.map((): SqlType | null => null);
   const numbers = header.map(() => new ColumnNumbers(path));
-  const cells = new CsvCells(delimiter, header.length, true);
+  const cells = new CsvCells(delimiter, header);
   const hasTimes = header.map(() => false);
   const hasDates = header.map(() => false);
   const points = header.map(() => new NumberPoints(path));
@@ -56,11 +66,10 @@ export function inferCsv(
     delimiter !== "," && !points[index].hasDecimalPoint;
   const empty = { count: 0, line: 0 };
   const add = (record: TopicRecord) => {
-    const { length } = record.value!;
-    if (length === types.length - 1 && cells.open(record.value!) > length) {
-      if (empty.count++ === 0) empty.line = record.line!;
+    if (cells.split(record.value!) !== types.length) return;
+    if (types.length > 1 && cells.isEmpty && empty.count++ === 0) {
+      empty.line = record.line!;
     }
-    if (cells.open(record.value!) !== types.length) return;
     for (let index = 0; index < types.length; index++) {
       const known = types[index];
       if (known === STRING && numbers[index].isText) continue;
@@ -93,7 +102,7 @@ export function inferCsv(
         if (type && isNumber(type)) numbers[index].numberCount += RUN_ROW_COUNT;
       }),
   };
-  for (const list of read(runs)) {
+  for await (const list of read(runs)) {
     list.forEach(add);
     const isUndecided = types.some((type, index) =>
       type === STRING && !numbers[index].isText ||
@@ -109,22 +118,17 @@ export function inferCsv(
       ? each.ambiguousCell
       : null
   );
-  const values = header.map((cell, index) => {
-    const text = cell.trim();
-    const plain = /^[A-Za-z_][A-Za-z0-9_]*$/.test(text)
-      ? text.toUpperCase()
-      : text;
-    let name = plain === "" ? `COLUMN_${index + 1}` : plain;
-    while (seen.has(name)) name += "_";
-    seen.add(name);
+  const values = columnNames(
+    header,
+    (text) => /^[A-Za-z_][A-Za-z0-9_]*$/.test(text) ? text.toUpperCase() : text,
+  ).map((name, index) => {
     if (hasDecimalCommas && ambiguousCells[index] !== null) {
       return { name, type: STRING };
     }
     if (hasTimes[index]) return { name, type: TIME_TEXT };
     return { name, type: hasDates[index] ? DATE_TEXT : types[index] ?? STRING };
   });
-  const isSpaced = header.length > 1 &&
-    header.slice(1).every((cell) => cell.startsWith(" "));
+  const isHeaderData = isData(header, types, delimiter);
   const source: Source = {
     name: path,
     what: "STREAM",
@@ -133,7 +137,7 @@ export function inferCsv(
     values,
     headers: [],
     key: { format: none, isBare: true, delimiter: "," },
-    value: { format: csvFormat(isSpaced), isBare: false, delimiter },
+    value: { format: csvFormat(header), isBare: false, delimiter },
     time: null,
     window: null,
     isReadOnly: true,
@@ -142,8 +146,10 @@ export function inferCsv(
   };
   return {
     source,
+    ambiguousCells,
+    isHeaderData,
     notes: [
-      ...isData(header, types, delimiter)
+      ...isHeaderData
         ? [
           `${path}: the first line is used as column names, but it looks like a row; if it is one, add a header line`,
         ]
@@ -182,13 +188,13 @@ function isData(
 const INTEGER = /^-?(0|[1-9]\d*)$/;
 
 /** In a column of numbers or booleans, these mean NULL. */
-const MISSING = /^(#?N\/A|NA|NULL|None|\\N|-|)$/i;
+export const MISSING = /^(#?N\/A|NA|NULL|None|\\N|-|)$/i;
 
 /**
  * Rewrites a number with a decimal comma, thousands separators or a typographic minus sign.
  * Where commas do not separate cells, `1,5` is a number. `1,234` is ambiguous, and stays text.
  */
-function withPoint(cell: string, delimiter: string): string {
+export function withPoint(cell: string, delimiter: string): string {
   const text = cell.replace(/^\u2212/, "-");
   if (/^-?[1-9]\d{0,2}([,'\u00a0\u202f]\d{3})+\.\d+$/.test(text)) {
     return text.replaceAll(/[^-\d.]/g, "");
@@ -219,18 +225,13 @@ function widened(known: SqlType | null, type: SqlType): SqlType {
   return isNumber(known) && isNumber(type) ? widerNumber(known, type) : STRING;
 }
 
-/** @param isSpaced Whether a space follows each delimiter. */
-const csvFormat = (isSpaced: boolean): Format => ({
+const csvFormat = (header: readonly string[]): Format => ({
   ...delimited,
   reader(columns, { delimiter }) {
-    const cells = new CsvCells(delimiter, columns.length);
+    const cells = new CsvCells(delimiter, header);
     const reads = columns.map(({ name, type }, column): () => Value => {
       const read = cellReader(name, type);
-      if (type.kind === "STRING") {
-        return isSpaced && column > 0
-          ? () => read(cells.text(column).replace(/^ /, ""))
-          : () => read(cells.text(column));
-      }
+      if (type.kind === "STRING") return () => read(cells.text(column));
       const parse = () => {
         const text = cells.text(column).trim();
         return MISSING.test(text) ? null : read(withPoint(text, delimiter));
@@ -244,11 +245,7 @@ const csvFormat = (isSpaced: boolean): Format => ({
       };
     });
     return {
-      open(bytes) {
-        const count = cells.open(bytes);
-        if (count === columns.length) return;
-        throw new RecordError(`${count} values for ${columns.length} columns`);
-      },
+      open: (bytes) => cells.open(bytes),
       read: (column) => reads[column](),
     };
   },

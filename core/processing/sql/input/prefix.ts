@@ -31,11 +31,13 @@ export class Prefix {
   }
 
   /** Reads a file until the prefix is full, and returns the prefix. */
-  fill(read: () => Iterable<Records>): Iterable<Records> {
-    for (const records of read()) {
+  async *fill(
+    read: () => AsyncIterable<Records> | Iterable<Records>,
+  ): AsyncGenerator<Records> {
+    for await (const records of read()) {
       this.add(records);
       if (this.isFull) break;
     }
-    return this.lists;
+    yield* this.lists;
   }
 }

@@ -1,76 +1,97 @@
 // Splits a text file into rows: lines, CSV rows, or the objects of a JSON array.
 
-import { decodeText } from "../../../platform/base/decode_text.ts";
-import { encodeUtf8 } from "../../../platform/base/bytes.ts";
-import type { Disk } from "../../../platform/host/host.ts";
+import {
+  decodeLatin1,
+  decodeUtf8,
+  encodeUtf8,
+} from "../../../platform/base/bytes.ts";
+import {
+  checkUtf8,
+  EncodingError,
+  utf8Chunks,
+} from "../../../platform/base/decode_text.ts";
+import { binaryKindOf } from "../../../platform/base/file_signature.ts";
+import { byHead, type ReadChunk } from "../../../platform/base/read_chunk.ts";
+import { MIB } from "../../../platform/base/units.ts";
+import { CompressError } from "../../../platform/compress/compress_error.ts";
+import { unpacked } from "../../../platform/compress/gunzip_chunks.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { RecordError } from "../formats/format.ts";
 
 const { Buffer } = process.getBuiltinModule("node:buffer");
 
-export type Gunzip = (bytes: Uint8Array) => Uint8Array;
-/** Reads the next bytes into `target`; fewer than fit only at the end. */
-export type ReadAt = (target: Uint8Array, position: number) => number;
-
-const CHUNK_BYTES = 256 * 1024;
 /** Longer lists would survive minor garbage collections. */
 const LIST_LENGTH_MAX = 2048;
+const ROW_BYTES_MAX = 128 * MIB;
 const NO_HEADERS: TopicRecord["headers"] = [];
 const [LF, CR, SPACE, QUOTE] = [10, 13, 32, 34];
-// deno-lint-ignore no-control-regex -- magic numbers
-const BINARY = /^(PK\x03\x04|\x28\xb5\x2f\xfd|BZh\d1AY|\xfd7zXZ|PAR1|Obj\x01)/;
+const [OPEN_ARRAY, CLOSE_ARRAY] = [0x5b, 0x5d];
 
-/** A file's text as UTF-8. Gzip and UTF-16 files are converted in memory. */
-export function openText(disk: Disk, path: string, gunzip: Gunzip): ReadAt {
-  let read: ReadAt = (target, position) => {
-    const file = disk.open(path, "read");
-    try {
-      return file.readAt(target, position);
-    } finally {
-      file.close();
-    }
-  };
-  let sizeBytes = disk.stat(path)!.sizeBytes;
-  const first = (count: number) => {
-    const bytes = new Uint8Array(count);
-    return bytes.subarray(0, read(bytes, 0));
-  };
-  if (sizeBytes === 0 && first(1).length > 0) {
-    throw new RecordError(
-      `${path} is a pipe or device, and kq reads a file more than once; save the data to a file`,
+/** A file cannot be read from some line on. */
+export class FileError extends RecordError {
+  /** The message without the file's name. */
+  readonly problem: string;
+
+  /** @param line `null` if the error is about the whole file. */
+  constructor(path: string, line: number | null, reason: string) {
+    const problem = line === null ? reason : `line ${line}: ${reason}`;
+    super(`${path}${line === null ? ":" : ""} ${problem}`);
+    this.problem = problem;
+  }
+}
+
+/** A file's text as UTF-8, which `textRows` checks. */
+function textChunks(read: ReadChunk, path: string): ReadChunk {
+  const text = byHead(unpacked(read), (head, whole) => {
+    const kind = binaryKindOf(head);
+    if (kind === null) return utf8Chunks(whole);
+    throw new FileError(
+      path,
+      null,
+      `it is a binary or compressed file (${kind}); kq reads CSV and JSON, also with gzip, and Parquet`,
     );
+  });
+  return () =>
+    text().catch((error) => {
+      throw withFileName(error, path);
+    });
+}
+
+function withFileName(error: unknown, path: string): unknown {
+  if (error instanceof EncodingError) {
+    return new FileError(path, error.line, error.message);
   }
-  const head = () => String.fromCharCode(...first(8));
-  const convert = (to: Gunzip) => {
-    const bytes = to(first(sizeBytes));
-    sizeBytes = bytes.length;
-    read = (target, position) => {
-      const part = bytes.subarray(position, position + target.length);
-      target.set(part);
-      return part.length;
-    };
-  };
-  if (head().startsWith("\x1f\x8b")) {
-    try {
-      convert(gunzip);
-    } catch (cause) {
-      throw new RecordError(`${path}: ${(cause as Error).message}`, { cause });
+  return error instanceof CompressError
+    ? new FileError(path, null, error.message)
+    : error;
+}
+
+/** The start of a file, with a character for each byte of its UTF-8. */
+export async function firstText(
+  file: ReadChunk,
+  path: string,
+): Promise<string> {
+  const chunk = await textChunks(file, path)();
+  return chunk === null ? "" : decodeLatin1(chunk.subarray(0, 64 * 1024));
+}
+
+/** The first lines of a file that are not empty. */
+export async function firstLines(
+  file: ReadChunk,
+  path: string,
+  count: number,
+): Promise<string[]> {
+  const lines: string[] = [];
+  for await (const list of textRows(file, path, lineEnd)) {
+    for (const { value } of list) {
+      if (lines.push(decodeUtf8(value!)) === count) return lines;
     }
   }
-  if (/^(\xff\xfe|\xfe\xff)/.test(head())) {
-    convert((bytes) => encodeUtf8(decodeText(bytes)));
-  }
-  if (BINARY.test(head())) {
-    throw new RecordError(
-      `${path} is a binary or compressed file; CSV, JSON, gzip and .parquet files can be read`,
-    );
-  }
-  const skipped = head().startsWith("\xef\xbb\xbf") ? 3 : 0;
-  return (target, position) => read(target, position + skipped);
+  return lines;
 }
 
 /** The end of the row that starts here; -1 if the bytes end inside quotes or braces. */
-type RowEnd = (bytes: Uint8Array, start: number) => number;
+export type RowEnd = (bytes: Uint8Array, start: number) => number;
 
 export const lineEnd: RowEnd = (bytes, at) => {
   while (at < bytes.length && bytes[at] !== LF && bytes[at] !== CR) at++;
@@ -115,21 +136,26 @@ export interface Runs {
   onRun(): void;
 }
 
-/** The rows that are not empty, without the first `skippedCount`. */
-export function* textRows(
-  read: ReadAt,
+/**
+ * The rows that are not empty, without the first `skippedCount`. Each is valid UTF-8.
+ *
+ * @param file Its bytes, which may be gzipped, and may be UTF-16.
+ * @throws {FileError}
+ */
+export async function* textRows(
+  file: ReadChunk,
   path: string,
   rowEnd: RowEnd,
   skippedCount = 0,
   runs?: Runs,
-): Generator<TopicRecord[]> {
+): AsyncGenerator<TopicRecord[]> {
+  const read = textChunks(file, path);
   const splitter = new RowSplitter(path, rowEnd, -skippedCount, runs);
-  for (let position = 0, sizeBytes = CHUNK_BYTES;;) {
-    const chunk = new Uint8Array(sizeBytes);
-    const bytes = chunk.subarray(0, read(chunk, position));
-    const isLast = bytes.length < sizeBytes;
+  for (let rest: Uint8Array = new Uint8Array(0);;) {
+    const { bytes, isLast } = await extended(rest, read);
+    splitter.checkText(isLast ? bytes : withoutPartialCharacter(bytes));
     // As Latin-1 text, the chunk can be searched natively, and its indexes stay the same.
-    const text = Buffer.from(chunk.buffer, 0, bytes.length).toString("latin1");
+    const text = Buffer.from(bytes.buffer, 0, bytes.length).toString("latin1");
     let end = 0;
     while (true) {
       const records: TopicRecord[] = [];
@@ -137,10 +163,36 @@ export function* textRows(
       if (records.length === 0) break;
       yield records;
     }
+    rest = bytes.subarray(end);
+    splitter.checkRest(rest, isLast);
     if (isLast) return;
-    if (end === 0) sizeBytes *= 2;
-    position += end;
   }
+}
+
+/** Appends a chunk to an incomplete row, in new memory. A long row doubles, so that it is searched only a few times. */
+async function extended(
+  rest: Uint8Array,
+  read: ReadChunk,
+): Promise<{ bytes: Uint8Array; isLast: boolean }> {
+  const wantedBytes = rest.length > MIB / 4 ? 2 * rest.length : 0;
+  let [bytes, size] = [rest, rest.length];
+  do {
+    const chunk = await read();
+    if (chunk === null) return { bytes: bytes.slice(0, size), isLast: true };
+    if (bytes === rest || size + chunk.length > bytes.length) {
+      const grown = new Uint8Array(Math.max(size, wantedBytes) + chunk.length);
+      grown.set(bytes.subarray(0, size));
+      bytes = grown;
+    }
+    bytes.set(chunk, size);
+    size += chunk.length;
+  } while (size < wantedBytes);
+  return { bytes: bytes.subarray(0, size), isLast: false };
+}
+
+/** Ends after the last ASCII byte. */
+function withoutPartialCharacter(bytes: Uint8Array): Uint8Array {
+  return bytes.subarray(0, bytes.findLastIndex((byte) => byte < 0x80) + 1);
 }
 
 const BETWEEN_OBJECTS = encodeUtf8(" \t,[]");
@@ -155,6 +207,7 @@ class RowSplitter {
   #line = 1;
   /** The offset from which the next run is tried. */
   #runOffset = 0;
+  #openArrayCount = 0;
 
   /** @param offset Of the first row. Rows with a negative offset are skipped. */
   constructor(
@@ -163,6 +216,35 @@ class RowSplitter {
     private offset: number,
     readonly runs?: Runs,
   ) {}
+
+  /** @param bytes From the start of the next row. */
+  checkText(bytes: Uint8Array): void {
+    try {
+      checkUtf8(bytes, this.#line);
+    } catch (error) {
+      throw withFileName(error, this.path);
+    }
+  }
+
+  /** @param rest The bytes after the last complete row of a chunk. */
+  checkRest(rest: Uint8Array, isLast: boolean): void {
+    if (rest.length > ROW_BYTES_MAX) {
+      throw this.#error(
+        `the row is longer than ${
+          ROW_BYTES_MAX / MIB
+        } MiB; a quote or brace may never be closed`,
+      );
+    }
+    if (isLast && this.#openArrayCount > 0) {
+      throw this.#error(
+        "the array is never closed, so the file may be truncated",
+      );
+    }
+  }
+
+  #error(reason: string): FileError {
+    return new FileError(this.path, this.#line, reason);
+  }
 
   /** Passes over the runs that follow the end of a row, and returns where they end. */
   #skipRuns(runs: Runs, text: string, at: number): number {
@@ -185,6 +267,7 @@ class RowSplitter {
   ): number {
     const { rowEnd, runs } = this;
     const { buffer } = bytes;
+    // The last byte may be the first of `\r\n` or of `""`.
     const limit = isLast ? bytes.length : bytes.length - 1;
     const isByLine = rowEnd === lineEnd ||
       rowEnd !== objectEnd && !text.includes('"', at);
@@ -196,6 +279,8 @@ class RowSplitter {
         rowEnd === objectEnd && BETWEEN_OBJECTS.includes(byte)
       ) {
         if (byte === LF || byte === CR && bytes[at + 1] !== LF) this.#line++;
+        else if (byte === OPEN_ARRAY) this.#openArrayCount++;
+        else if (byte === CLOSE_ARRAY) this.#openArrayCount--;
         at++;
         continue;
       }
@@ -203,9 +288,7 @@ class RowSplitter {
       if (nextCr < at) nextCr = indexOrEnd(text, "\r", at);
       const end = isByLine ? Math.min(nextLf, nextCr) : rowEnd(bytes, at);
       if (end < 0 && isLast) {
-        throw new RecordError(
-          `${this.path} line ${this.#line}: a quote or brace is never closed`,
-        );
+        throw this.#error("a quote or brace is never closed");
       }
       if (end < 0 || end > limit) break;
       const isBlank = byte === SPACE && /^ +$/.test(text.slice(at, end));

@@ -59,6 +59,8 @@ export interface Source {
   /** Created by a query, whose result it is. */
   readonly isQueried: boolean;
   readonly newTopic: NewTopic;
+  /** A file or a subquery, for which `topic` is only a name. */
+  readonly hasNoTopic?: true;
 }
 
 /** Columns that every record has. */

@@ -81,6 +81,16 @@ export function parseTime(text: string, nowMs: number): number | null {
 
 /** Like `parseTime`, but also reports why a text is invalid. */
 export function readTime(text: string, nowMs: number): TimeReading {
+  const durationMs = /^\s*\d+\s*$/.test(text)
+    ? null
+    : parseDuration(text.trim().replace(/^-/, ""));
+  return durationMs === null
+    ? readMoment(text, nowMs)
+    : { timestampMs: nowMs - durationMs };
+}
+
+/** Like `readTime`, without durations. */
+export function readMoment(text: string, nowMs: number): TimeReading {
   const trimmed = text.trim();
   if (/^\d+$/.test(trimmed)) return readDigits(trimmed, nowMs);
   // Seconds with a fraction, as programs print the clock.
@@ -89,8 +99,6 @@ export function readTime(text: string, nowMs: number): TimeReading {
     const ms = clock[2].padEnd(3, "0").slice(0, 3);
     return { timestampMs: Number(clock[1] + ms) };
   }
-  const durationMs = parseDuration(trimmed.replace(/^-/, ""));
-  if (durationMs !== null) return { timestampMs: nowMs - durationMs };
   return readDateTime(trimmed) ?? { reason: "this is not a valid time" };
 }
 

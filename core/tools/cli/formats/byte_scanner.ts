@@ -1,11 +1,11 @@
 // Reads bytes from a stream, up to a delimiter or by count.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
+import type { ReadChunk } from "../../../platform/base/read_chunk.ts";
 import { UsageError } from "../usage_error.ts";
 import { findPositions } from "./byte_positions.ts";
 
-/** Returns the next bytes of a stream, which are valid until the next call; `null` at its end. */
-export type ReadChunk = () => Promise<Uint8Array | null>;
+export type { ReadChunk };
 
 /** The size limit for a single read. */
 export interface TakeLimit {

@@ -4,7 +4,7 @@
 export class InputPlace {
   number = 0;
 
-  constructor(readonly unit: "line" | "record" | "tombstone") {}
+  constructor(readonly unit: "line" | "row" | "record" | "tombstone") {}
 
   toString(number: number = this.number): string {
     return this.unit === "tombstone"

@@ -14,6 +14,11 @@ import {
   isUtf8,
 } from "../../../platform/base/bytes.ts";
 import { type Int64, toInt64 } from "../../../platform/base/int64.ts";
+import {
+  eachField,
+  skipBlanks,
+  stringValue,
+} from "../../../processing/values/json_scan.ts";
 import { didYouMean } from "../../../platform/config/did_you_mean.ts";
 import {
   type InputRecord,
@@ -186,10 +191,30 @@ export function recordFromJson(
       ? Number(timestamp)
       : optionalWhole(timestamp, place, "timestamp"),
     wideTimestampMs: isWide ? timestamp : undefined,
-    key: bytesOf(key, place, "key"),
-    value: bytesOf(value, place, "value"),
+    key: isJson(key) ? memberText(line, "key") : bytesOf(key, place, "key"),
+    value: isJson(value)
+      ? memberText(line, "value")
+      : bytesOf(value, place, "value"),
     headers: headersOf(headers, place),
   };
+}
+
+/** Whether a key or value stands for its own JSON text. */
+function isJson(value: JsonValue): boolean {
+  return value instanceof Map
+    ? value.size !== 1 || !value.has("base64")
+    : value !== null && !(value instanceof JsonString);
+}
+
+/** A member of a valid object, as it is written. */
+function memberText(line: Uint8Array, name: string): Uint8Array {
+  let text = line;
+  eachField(line, skipBlanks(line, 0), (nameAt, nameEnd, start, end) => {
+    if (stringValue(line, nameAt, nameEnd) === name) {
+      text = line.subarray(start, end);
+    }
+  });
+  return text;
 }
 
 /** Converts a line of `kcat -J`, whose headers are one list of names and values. */
@@ -203,7 +228,7 @@ function unknownFieldHint(name: string): string {
   return didYouMean(name, FIELDS) ||
     `; there are ${
       FIELDS.join(", ")
-    }; to send each line as a value, omit -i ndjson`;
+    }; to send each line as a value, use -i jsonl`;
 }
 
 /** Why a line is not a JSON object. */
@@ -246,10 +271,7 @@ function bytesOf(
   const base64 = value instanceof Map && value.size === 1 &&
     value.get("base64");
   if (!(base64 instanceof JsonString)) {
-    const hint = field === "headers"
-      ? ""
-      : `; to send JSON as text, convert it with jq -c '.${field} |= tojson'`;
-    throw wrong(place, field, `a text, {"base64": …} or null${hint}`);
+    throw wrong(place, field, 'a text, {"base64": …} or null');
   }
   try {
     return decodeBase64(decodeUtf8(base64.bytes()));

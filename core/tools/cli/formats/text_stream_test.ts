@@ -2,7 +2,6 @@ import { deepEqual, equal, rejects } from "node:assert/strict";
 import { encodeUtf16 } from "../../../testing/encode_utf16.ts";
 import type { ReadChunk } from "./byte_scanner.ts";
 import { type LineEnds, textStream } from "./text_stream.ts";
-import { UsageError } from "../usage_error.ts";
 
 const encode = (text: string) => new TextEncoder().encode(text);
 
@@ -89,13 +88,13 @@ Deno.test("textStream() returns a typed line without waiting for the next", asyn
 Deno.test("textStream() rejects a truncated character, and UTF-16 without a byte order mark", async () => {
   await rejects(
     read(Uint8Array.of(0xff, 0xfe, 0x41), "any", 1000),
-    new UsageError("the input begins as UTF-16LE text, and is none"),
+    /line 1: expected UTF-16LE text/,
   );
   for (const order of ["little", "big"] as const) {
     for (const size of [1, 1000]) {
       await rejects(
         read(encodeUtf16("key:value\n", order), "any", size),
-        /is UTF-16 without a byte order mark: save it as UTF-8/,
+        /got UTF-16 without a byte order mark: save it as UTF-8/,
       );
     }
   }

@@ -1,0 +1,209 @@
+// Reads the files that `kq sql` reads, with its readers. Each row becomes a record with a JSON value.
+
+import {
+  decodeUtf8,
+  encodeUtf8,
+  encodeUtf8Pooled,
+} from "../../core/platform/base/bytes.ts";
+import { binaryKindOf } from "../../core/platform/base/file_signature.ts";
+import type { ReadChunk } from "../../core/platform/base/read_chunk.ts";
+import { unpacked } from "../../core/platform/compress/gunzip_chunks.ts";
+import type { TopicRecord } from "../../core/processing/sql/engine/record_reader.ts";
+import { RecordError } from "../../core/processing/sql/formats/format.ts";
+import {
+  FileError,
+  lineEnd,
+  objectEnd,
+  textRows,
+} from "../../core/processing/sql/input/text_rows.ts";
+import {
+  compactText,
+  skipBlanks,
+} from "../../core/processing/values/json_scan.ts";
+import { jsonWriter } from "../../core/processing/values/json_text.ts";
+import type { Row } from "../../core/processing/values/sql_type.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
+import type { RecordInputs } from "../../core/tools/cli/formats/line_reader.ts";
+import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { occasionalPause } from "../../core/tools/sql_shell/pauses.ts";
+import type { InputFile } from "./_input_files.ts";
+import type { RowOptions, Rows } from "./_row_formats.ts";
+import { rowRecords } from "./_row_records.ts";
+
+/** Reads a file from its start. @param isChecked Whether an earlier reading has found no error. */
+export type ReadRows = (isChecked: boolean) => RecordInputs;
+
+/** Looks at a file as far as its format needs before the first row. */
+export async function openRows(
+  context: CommandContext,
+  file: InputFile,
+  options: RowOptions,
+  cleanup: DisposableStack,
+): Promise<ReadRows> {
+  const inputsOf = <T>(rows: Rows<T>) =>
+    recordInputs(rows, rowRecords(options, context.host.clock.wallMs()));
+  const { input } = options;
+  if (input === "json" || input === "jsonl") {
+    return (isChecked) => inputsOf(jsonRows(file, input, isChecked));
+  }
+  try {
+    if (input === "parquet") {
+      const rows = await parquetRows(context, file, cleanup);
+      return () => inputsOf(rows());
+    }
+    // The type of a column depends on all its cells.
+    if (file.isPipe) await file.save(file.chunks());
+    const { csvRows } = await import("./_csv_json.ts");
+    const open = () => interruptible(context, file.chunks());
+    const rows = await csvRows(context, open, file.name, options);
+    return (isChecked) => inputsOf(rows(file.chunks(), isChecked));
+  } catch (error) {
+    if (!(error instanceof RecordError)) throw error;
+    throw new ExitError(ExitCode.FAILED, `${error.message}; nothing was sent`);
+  }
+}
+
+function interruptible(context: CommandContext, read: ReadChunk): ReadChunk {
+  const pause = occasionalPause(context.host.clock);
+  return async () => {
+    await pause();
+    if (context.interrupted.aborted) throw new ExitError(ExitCode.INTERRUPTED);
+    return await read();
+  };
+}
+
+function recordInputs<T>(
+  { unit, lists, lineOf, toJson }: Rows<T>,
+  recordOf: (json: Uint8Array) => InputRecord,
+): RecordInputs {
+  const place = new InputPlace(unit);
+  let list: readonly T[] = [], index = 0;
+  const buffered = (): InputRecord | null => {
+    while (index < list.length) {
+      const row = list[index++];
+      place.number = lineOf?.(row) ?? place.number + 1;
+      try {
+        const json = toJson(row);
+        if (json !== null) return recordOf(json);
+      } catch (error) {
+        if (!(error instanceof RecordError)) throw error;
+        throw new UsageError(`${place}: ${error.message}`);
+      }
+    }
+    return null;
+  };
+  const read = async (): Promise<InputRecord | null> => {
+    for (;;) {
+      const { done, value } = await lists.next().catch((error) => {
+        if (!(error instanceof RecordError)) throw error;
+        throw new UsageError(
+          error instanceof FileError ? error.problem : error.message,
+        );
+      });
+      if (done) return null;
+      [list, index] = [value, 0];
+      const record = buffered();
+      if (record !== null) return record;
+    }
+  };
+  return { place, next: () => buffered() ?? read() };
+}
+
+/** A line is sent as it is. An object of several lines becomes one. */
+function jsonRows(
+  file: InputFile,
+  input: "json" | "jsonl",
+  isChecked: boolean,
+): Rows<TopicRecord> {
+  const isLines = input === "jsonl";
+  return {
+    unit: "line",
+    lists: textRows(file.chunks(), file.name, isLines ? lineEnd : objectEnd),
+    lineOf: ({ line }) => line!,
+    toJson({ value }) {
+      const bytes = value!;
+      if (bytes[0] !== 0x7b && skipBlanks(bytes, 0) === bytes.length) {
+        return null;
+      }
+      if (!isChecked) checkObject(bytes, isLines);
+      return isLines || !bytes.includes(10)
+        ? bytes
+        : encodeUtf8(compactText(bytes, 0, bytes.length));
+    },
+  };
+}
+
+function checkObject(bytes: Uint8Array, isLines: boolean): void {
+  const text = decodeUtf8(bytes);
+  let problem = `expected a JSON object, got ${
+    JSON.stringify(text.slice(0, 40))
+  }`;
+  try {
+    JSON.parse(text);
+    if (bytes[skipBlanks(bytes, 0)] === 0x7b) return;
+  } catch (error) {
+    problem = `is not valid JSON: ${(error as Error).message}`;
+  }
+  const isOtherLayout = isLines && /^\s*(\[|\{\s*$)/.test(text);
+  throw new RecordError(
+    problem +
+      (isOtherLayout
+        ? "; -i json reads an array, or objects of several lines"
+        : ""),
+  );
+}
+
+async function parquetRows(
+  context: CommandContext,
+  file: InputFile,
+  cleanup: DisposableStack,
+): Promise<() => Rows<Row>> {
+  const [{ openParquet }, { findParquetFiles }] = await Promise.all([
+    import("../../core/processing/sql/parquet/parquet_table.ts"),
+    import("../../core/tools/sql_shell/parquet_location.ts"),
+  ]);
+  const isFile = !file.isPipe && !file.name.startsWith("s3://") &&
+    context.host.disk.stat(file.name)?.isDirectory === false;
+  // Parquet is read from its end.
+  if (
+    file.isPipe ||
+    isFile && binaryKindOf(await file.chunks()() ?? new Uint8Array()) === "gzip"
+  ) await file.save(unpacked(file.chunks()));
+  file.positionBytes = NaN;
+  const { saved } = file;
+  const found = saved === null
+    ? await findParquetFiles(context, file.name, 0)
+    : null;
+  if (found !== null) cleanup.defer(found.close);
+  for (const note of found?.notes ?? []) context.note(printable(note));
+  const { columns, batches } = await openParquet(
+    found?.sources ?? [{
+      name: file.name,
+      sizeBytes: saved!.size(),
+      read(position, sizeBytes) {
+        const bytes = new Uint8Array(sizeBytes);
+        return Promise.resolve(
+          bytes.subarray(0, saved!.readAt(bytes, position)),
+        );
+      },
+    }],
+    found?.foldersOf ?? (() => new Map()),
+  );
+  const write = jsonWriter({ kind: "STRUCT", fields: columns }, {
+    timesAsText: true,
+    marksUtc: true,
+    keepsSpelling: true,
+  });
+  async function* lists(): AsyncGenerator<readonly Row[]> {
+    for await (const { rows } of batches()) yield rows;
+  }
+  return () => ({
+    unit: "row",
+    lists: lists(),
+    toJson: (row) => encodeUtf8Pooled(write(row)),
+  });
+}

@@ -1,0 +1,420 @@
+// Loading CSV, JSON and Parquet files, as people save them. A bad file sends nothing.
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { gzipSync, zstdCompressSync } from "node:zlib";
+import {
+  concatBytes,
+  encodeLatin1,
+  encodeUtf8,
+} from "../../core/platform/base/bytes.ts";
+import { encodeUtf16 } from "../../core/testing/encode_utf16.ts";
+import { startTestBroker } from "../../core/testing/fixtures/command_world.ts";
+
+type Content = string | Uint8Array;
+
+interface Loader {
+  readonly kq: Awaited<ReturnType<typeof startTestBroker>>["kq"];
+  save(name: string, content: Content): string;
+  /** Produces a file, or with `isPiped` standard input. Returns the new records as `KEY VALUE`. */
+  load(
+    content: Content,
+    flags: string,
+    options?: { isPiped?: boolean; format?: string },
+  ): Promise<{ exitCode: number; stderr: string; records: string[] }>;
+}
+
+async function withLoader(
+  use: (loader: Loader) => Promise<void>,
+): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "kq-files-" });
+  const broker = await startTestBroker(`${directory}/data`);
+  const kq: Loader["kq"] = (...args) => broker.kq(...args);
+  const save: Loader["save"] = (name, content) => {
+    const path = `${directory}/${name}`;
+    Deno.writeFileSync(
+      path,
+      typeof content === "string" ? encodeUtf8(content) : content,
+    );
+    return path;
+  };
+  let offset = 0;
+  const load: Loader["load"] = async (
+    content,
+    flags,
+    { isPiped, format = "%k %v" } = {},
+  ) => {
+    const { exitCode, stderr } = await kq(
+      [
+        "produce",
+        "t",
+        isPiped ? "-" : save("in", content),
+        ...flags.split(" ").filter(Boolean),
+      ],
+      isPiped ? { stdin: content } : {},
+    );
+    const { stdout } = await kq([
+      ...[
+        "consume",
+        "t",
+        "-s",
+        `${offset}`,
+        "--until-end",
+        "-f",
+        `${format}\\n`,
+      ],
+      ...flags.match(/--schema \S+/)?.[0].split(" ") ?? [],
+    ]);
+    const records = stdout.split("\n").slice(0, -1);
+    offset += records.length;
+    return { exitCode, stderr, records };
+  };
+  try {
+    await kq([
+      "topic",
+      "create",
+      "t",
+      "-p",
+      "1",
+      "-c",
+      "max.message.bytes=600000",
+    ]);
+    await use({ kq, save, load });
+  } finally {
+    await broker.stop();
+    await Deno.remove(directory, { recursive: true });
+  }
+}
+
+const CSV = "sku,Größe,price,ok\n007,5 cm,1.50,true\n012,,20,false\n";
+const LINES = [
+  '{"sku":"007","Größe":"5 cm","price":1.50,"ok":true}',
+  '{"sku":"012","Größe":null,"price":20,"ok":false}',
+];
+const RECORDS = [`007 ${LINES[0]}`, `012 ${LINES[1]}`];
+const GERMAN = CSV.replaceAll(",", ";").replace(".", ",");
+
+/** What editors, spreadsheets and PowerShell do to any text. */
+function savedForms(text: string): Content[] {
+  const windows = `\ufeff${text.replaceAll("\n", "\r\n")}`;
+  const half = encodeUtf8(text).length >> 1;
+  return [
+    text,
+    text.trimEnd(),
+    windows,
+    text.replaceAll("\n", "\r"),
+    `\n${text.replaceAll("\n", "\n  \n\n")}`,
+    encodeUtf16(windows),
+    encodeUtf16(windows, "big"),
+    gzipSync(text),
+    gzipSync(encodeUtf16(windows)),
+    // As `cat a.gz b.gz` writes it.
+    concatBytes([
+      gzipSync(encodeUtf8(text).subarray(0, half)),
+      gzipSync(encodeUtf8(text).subarray(half)),
+    ]),
+  ];
+}
+
+Deno.test("each format gives the same records, however it was saved", () =>
+  withLoader(async ({ load }) => {
+    const pretty = LINES.map((line) =>
+      line.replace("{", "{\n  ").replaceAll(',"', ',\n  "')
+    );
+    const files: [flags: string, contents: Content[]][] = [
+      ["csv", [
+        ...savedForms(CSV),
+        GERMAN,
+        CSV.replaceAll(",", "|"),
+        CSV.replaceAll(",", "\t"),
+        CSV.replaceAll(",", ", "),
+        CSV.replaceAll(/[^,\n]+/g, '"$&"'),
+        CSV.replaceAll(/[^,\n]+/g, '"$&"').replaceAll(",", ", ").replace(
+          '"sku", "Größe", "price", "ok"',
+          "sku, Größe, price, ok",
+        ),
+        `sep=;\n${GERMAN}`,
+        `Stock\n\n${CSV}`,
+        `Stock, May\n${GERMAN}`,
+        `Stock;;;\n;;;\n${GERMAN};;;\n;;;\n`,
+        CSV.replace("true", "TRUE"),
+      ]],
+      ["csv --delimiter :", [CSV.replaceAll(",", ":")]],
+      ["tsv", [encodeUtf16(`\ufeff${CSV.replaceAll(",", "\t")}`)]],
+      ["jsonl", savedForms(`${LINES.join("\n")}\n`)],
+      ["json", [
+        `[${LINES.join(",")}]`,
+        LINES.join("\n"),
+        pretty.join("\n"),
+        gzipSync(`\ufeff[\r\n${pretty.join(",\r\n")}\r\n]\r\n`),
+      ]],
+    ];
+    for (const [flags, contents] of files) {
+      for (const [index, content] of contents.entries()) {
+        for (const isPiped of index % 7 === 0 ? [false, true] : [false]) {
+          const { records, stderr } = await load(
+            content,
+            `--key-field sku -i ${flags}`,
+            { isPiped },
+          );
+          deepEqual(
+            records,
+            RECORDS,
+            `${flags} ${index}: ${records} ${stderr}`,
+          );
+        }
+      }
+    }
+  }));
+
+Deno.test("names, text and digits stay as they are", () =>
+  withLoader(async ({ load }) => {
+    const cases: [content: string, flags: string, ...records: string[]][] = [
+      [
+        'a,a,\n"x ""y"",\r\nz",5" \\,+15550100123\n',
+        "-i csv",
+        ' {"a":"x \\"y\\",\\r\\nz","a_":"5\\" \\\\","COLUMN_3":"+15550100123"}',
+      ],
+      [
+        "id,n\n12345678901234567890,.5\n1,N/A\n",
+        "-i csv --key-field id",
+        '12345678901234567890 {"id":12345678901234567890,"n":0.5}',
+        '1 {"id":1,"n":null}',
+      ],
+      ["id;n\nx;1.000\n", "-i csv", ' {"id":"x","n":"1.000"}'],
+      [
+        "Name;Price, EUR\nAnn;1,50\n",
+        "-i csv --delimiter ;",
+        ' {"Name":"Ann","Price, EUR":1.50}',
+      ],
+      [
+        '"Name, first";"Price, EUR"\nAnn;1,50\n',
+        "-i csv",
+        ' {"Name, first":"Ann","Price, EUR":1.50}',
+      ],
+      [
+        "id;tags\nx;a,b,c\ny;d,e,f\n",
+        "-i csv",
+        ' {"id":"x","tags":"a,b,c"}',
+        ' {"id":"y","tags":"d,e,f"}',
+      ],
+      ["Name, first\nLee, Ann\n", "-i tsv", ' {"Name, first":"Lee, Ann"}'],
+      ["a,2024\nx,1\n", "-i csv --yes", ' {"a":"x","2024":1}'],
+      ["a,b\n", "-i csv"],
+      [
+        '{"c": {"id": "a\\"b"}, "id": 1}',
+        "-i jsonl --key-field c.id",
+        'a"b {"c": {"id": "a\\"b"}, "id": 1}',
+      ],
+      [
+        '{"gr\\u00f6":[1]}',
+        "-i jsonl --key-field grö",
+        '[1] {"gr\\u00f6":[1]}',
+      ],
+      [
+        '{"key":7,"value":{"id":12345678901234567890, "a":[1.0]}}',
+        "-i ndjson",
+        '7 {"id":12345678901234567890, "a":[1.0]}',
+      ],
+      ['{"value":{"base64":"YQ=="}}', "-i ndjson", " a"],
+    ];
+    for (const [content, flags, ...expected] of cases) {
+      const { exitCode, records, stderr } = await load(content, flags);
+      deepEqual(
+        [exitCode, records],
+        [0, expected],
+        `${content}: ${records} ${stderr}`,
+      );
+    }
+    const times = [
+      "2090-01-02T03:04:05+01:00",
+      "2090-01-02 02:04:05",
+      "3787005845",
+      "3787005845000",
+    ];
+    const timed = await load(
+      `at\n${times.join("\n")}`,
+      "-i csv --timestamp-field at",
+      { format: "%d" },
+    );
+    deepEqual(timed.records, times.map(() => "3787005845000"));
+  }));
+
+Deno.test("a bad file sends nothing, and the error names the line and the cause", () =>
+  withLoader(async ({ load, save, kq }) => {
+    // More than a chunk, and than a batch.
+    const rows = "id,name\n" + "1,Zoë\n".repeat(50_000),
+      lines = '{"id":1}\n'.repeat(40_000);
+    const schema = save(
+      "s.avsc",
+      '{"type":"record","name":"R","fields":[{"name":"id","type":"long"}]}',
+    );
+    const cases: [content: Content, flags: string, message: RegExp][] = [
+      [`${rows}2\n`, "-i csv", /in: line 50002: 1 values for 2 columns/],
+      [
+        `${rows}2,"Bo\n3,Cy\n`,
+        "-i csv",
+        /line 50002: a quote or brace is never closed/,
+      ],
+      ['id,name\n1,"Bo\n2,"Cy"\n', "-i csv", /line 2: a quote in a cell/],
+      [
+        concatBytes([encodeUtf8(rows), encodeLatin1("2,Zoë\n")]),
+        "-i csv",
+        /line 50002: expected UTF-8/,
+      ],
+      [encodeLatin1("Größe;n\n1;2\n"), "-i csv", /line 1: expected UTF-8/],
+      [encodeUtf16(CSV), "-i csv", /UTF-16 without a byte order mark/],
+      ["Name;Price, EUR\nAnn;1,50\n", "-i csv", /--delimiter ';'/],
+      ["name\nLee, Ann\nRay, Bob\n", "-i csv", /line 2: .*--delimiter/],
+      ["Stock;;\nname;2024;2025\nx;1;2\n", "-i csv", /may be a title/],
+      ["1,2.5\n3,4.5\n", "-i csv", /looks like a row.*--yes/s],
+      ["", "-i csv", /is empty/],
+      [
+        "id,name\n1,a\n,b\n",
+        "-i csv --key-field id",
+        /line 3: --key-field id: the field is empty/,
+      ],
+      [
+        CSV,
+        "-i csv --key-field SKU",
+        /line 2: --key-field SKU: .* no such field.*sku/,
+      ],
+      [
+        "at\n2090-01-01\n2090-01-01T00:00+99:99\n",
+        "-i csv --timestamp-field at",
+        /line 3: .*no time zone \+99:99/,
+      ],
+      [
+        "at\n2090-01-01\n01/02/2090\n",
+        "-i csv --timestamp-field at",
+        /line 3: .*not a valid time/,
+      ],
+      [
+        "at\n2090-01-01\n2001-01-01\n",
+        "-i csv --timestamp-field at",
+        /line 3 .* past retention/,
+      ],
+      [`${lines}{"id":2,}\n`, "-i jsonl", /line 40001: is not valid JSON/],
+      [
+        `{"id":1}\n{"a":"${"x".repeat(700_000)}"}`,
+        "-i jsonl",
+        /line 2: .*max.message.bytes/,
+      ],
+      ['{"id":1}\n7\n', "-i jsonl", /line 2: expected a JSON object/],
+      ['[{"id":1}]', "-i jsonl", /-i json reads an array/],
+      ['[{"id":1},\n{"id":2}', "-i json", /line 2: the array is never closed/],
+      [gzipSync(lines).subarray(0, -9), "-i jsonl", /cannot decompress gzip/],
+      [zstdCompressSync(lines), "-i jsonl", /compressed file \(zstd\)/],
+      ["PK\x03\x04", "-i csv", /\(zip\)/],
+      [CSV, "-i parquet", /cannot be read as Parquet/],
+      [
+        '{"value":"a"}\n{"key":"b"}\n',
+        "-i ndjson",
+        /line 2: expected a record with a value/,
+      ],
+      [
+        '{"id":1}\n{"id":"x"}\n',
+        `--schema ${schema}`,
+        /line 2: the value does not match/,
+      ],
+      [
+        "id\n1\nx\n",
+        `-i csv --schema ${schema}`,
+        /line 3: .*field id: expected long/,
+      ],
+      ...["", "--exact", "-i kcat", "-k :"].map((
+        flags,
+      ): [Content, string, RegExp] => [
+        gzipSync(lines),
+        flags,
+        /compressed file \(gzip\).*-i jsonl/,
+      ]),
+      [lines, "--key-field id", /add -i with one of csv/],
+    ];
+    for (const [content, flags, message] of cases) {
+      const { exitCode, stderr, records } = await load(content, flags);
+      match(stderr, message);
+      deepEqual([exitCode > 0, records], [true, []], stderr);
+    }
+    const two = await kq([
+      "produce",
+      "new",
+      "-i",
+      "csv",
+      save("a", CSV),
+      save("b", "a,b\n1\n"),
+    ]);
+    match(two.stderr, /b: line 2: .*; nothing was sent\n$/);
+    equal(
+      (await kq(["topic", "list", "-o", "name"])).stdout.includes("new"),
+      false,
+    );
+    deepEqual(
+      (await load(rows, "-i csv")).records,
+      Array(50_000).fill(' {"id":1,"name":"Zoë"}'),
+    );
+  }));
+
+Deno.test("a schema decides the types of a CSV file", () =>
+  withLoader(async ({ load, save }) => {
+    const csv = "zip;n;note;ok\n1234;007;;TRUE\n0123;;x;false\n";
+    const schemas = {
+      "s.avsc": [
+        '{"type":"record","name":"R","fields":[{"name":"zip","type":"string"},{"name":"n","type":["null","int"]},' +
+        '{"name":"note","type":"string"},{"name":"ok","type":"boolean"}]}',
+        '{"zip":"1234","n":7,"note":"","ok":true}',
+        '{"zip":"0123","n":null,"note":"x","ok":false}',
+      ],
+      "s.proto": [
+        'syntax = "proto3"; message R { string zip = 1; int32 n = 2; string note = 3; bool ok = 4; }',
+        '{"zip":"1234","n":7,"ok":true}',
+        '{"zip":"0123","note":"x"}',
+      ],
+      "s.json": [
+        '{"type":"object","properties":{"zip":{"type":"string"},"n":{"type":"string"},"ok":{"type":"boolean"}}}',
+        '{"zip":"1234","n":"007","ok":true}',
+        '{"zip":"0123","note":"x","ok":false}',
+      ],
+    };
+    for (const [name, [text, first, second]] of Object.entries(schemas)) {
+      const { records, stderr } = await load(
+        csv,
+        `-i csv --key-field zip --schema-id 1 --schema ${save(name, text)}`,
+      );
+      deepEqual(
+        records,
+        [`1234 ${first}`, `0123 ${second}`],
+        `${records} ${stderr}`,
+      );
+    }
+  }));
+
+Deno.test("Parquet keeps its names, from a file, a pipe or gzip", () =>
+  withLoader(async ({ load, save, kq }) => {
+    const source = save("source.jsonl", '{"id":"007","items":[{"sku":"A1"}]}');
+    const path = source.replace(".jsonl", ".parquet");
+    await kq([
+      "sql",
+      `select id as \`id\`, items as \`Items\`, timestamp '2090-01-02T02:04:05' as \`at\` from '${source}'`,
+      ...["-o", "parquet", "--output-to", path],
+    ]);
+    const bytes = Deno.readFileSync(path);
+    for (
+      const [content, isPiped] of [[bytes, false], [bytes, true], [
+        gzipSync(bytes),
+        false,
+      ]] as const
+    ) {
+      const { records, stderr } = await load(
+        content,
+        "-i parquet --key-field id --timestamp-field at",
+        {
+          isPiped,
+          format: "%d %k %v",
+        },
+      );
+      deepEqual(records, [
+        '3787005845000 007 {"id":"007","Items":[{"sku":"A1"}],"at":"2090-01-02T02:04:05.000Z"}',
+      ], `${records} ${stderr}`);
+    }
+    match((await load(bytes, "")).stderr, /add -i parquet/);
+  }));

@@ -1,0 +1,157 @@
+// A CSV file as people save it: finds its separator and its header, below any title.
+
+import { decodeUtf8 } from "../../../platform/base/bytes.ts";
+import {
+  sampleRows,
+  SEPARATORS,
+  tableHeight,
+} from "../../../platform/base/csv_separator.ts";
+import type { ReadChunk } from "../../../platform/base/read_chunk.ts";
+import type { TopicRecord } from "../engine/record_reader.ts";
+import { RecordError } from "../formats/format.ts";
+import { cellsOf } from "../formats/delimited.ts";
+import { csvRowEnd, firstLines, type Runs, textRows } from "./text_rows.ts";
+
+export interface CsvFile {
+  readonly delimiter: string;
+  readonly header: readonly string[];
+  /** The rows below the header. @param read The file from its start, in place of `open`. */
+  rows(runs?: Runs, read?: ReadChunk): AsyncGenerator<TopicRecord[]>;
+  /** Messages for standard error. */
+  readonly notes: readonly string[];
+}
+
+/** How a file reads with one separator. */
+interface Reading {
+  readonly delimiter: string;
+  readonly titleCount: number;
+  /** The header, and the rows of the sample below it. */
+  readonly rows: readonly (readonly string[] | null)[];
+  /** See `tableHeight`. */
+  readonly height: number;
+}
+
+const SAMPLE_LINE_COUNT = 200;
+const TITLE_COUNT_MAX = 9;
+
+/**
+ * @param open Opens the file at its start.
+ * @param given The separator, if the user has named it.
+ * @throws {RecordError} If the file is empty, or can be read in two ways.
+ */
+export async function openCsv(
+  open: () => ReadChunk,
+  path: string,
+  given?: string,
+): Promise<CsvFile> {
+  const lines = await firstLines(open(), path, SAMPLE_LINE_COUNT);
+  // Excel's line that names the separator.
+  const declared = /^"?sep=([\t -~])"?$/i.exec(lines[0] ?? "")?.[1];
+  if (declared !== undefined) lines.shift();
+  if (lines.length === 0) {
+    throw new RecordError(
+      `${path} is empty; its first line must name the columns`,
+    );
+  }
+  const named = given ?? declared;
+  const reading = named === undefined
+    ? detect(lines, path)
+    : readingOf(lines, named, true);
+  checkNoTitle(reading, path);
+  const { delimiter, titleCount } = reading;
+  const aboveCount = titleCount + Number(declared !== undefined);
+  const rows = (skippedCount: number, runs?: Runs, read = open()) =>
+    textRows(read, path, csvRowEnd(delimiter), skippedCount, runs);
+  const { value: [header] } = await rows(aboveCount).next();
+  return {
+    delimiter,
+    header: cellsOf(decodeUtf8(header.value!), delimiter),
+    rows: (runs, read) => rows(aboveCount + 1, runs, read),
+    notes: titleCount === 0
+      ? []
+      : [`${path}: skipped ${titleCount} line(s) above the header`],
+  };
+}
+
+/** The separator that keeps the header's number of cells for the most rows. */
+function detect(lines: readonly string[], path: string): Reading {
+  const all = SEPARATORS.map((each) => readingOf(lines, each, false));
+  const tables = all.filter(({ height, rows }) =>
+    height >= Math.min(2, rows.length)
+  );
+  // A line is a title only if no separator makes it a header.
+  const titleCount = Math.min(...tables.map((each) => each.titleCount));
+  const [best, second] =
+    (tables.length === 0
+      ? all
+      : tables.filter((each) => each.titleCount === titleCount)).toSorted((
+        a,
+        b,
+      ) => b.height - a.height);
+  if (best.height === 0) {
+    // One column, whose numbers may have decimal commas.
+    const hasCommas = lines.some((line) => /^-?\d+,\d+$/.test(line));
+    return all[hasCommas && !lines[0].includes(",") ? 1 : 0];
+  }
+  const isWhole = ({ height, rows }: Reading) => height === rows.length;
+  if (second === undefined || second.height < 2 && best.height >= 2) {
+    return best;
+  }
+  if (second.height === 0 || isWhole(best) && !isWhole(second)) return best;
+  const [a, b] = [best, second].map(({ delimiter }) =>
+    `'${delimiter.replace("\t", "\\t")}'`
+  );
+  throw new RecordError(
+    `${path}: its cells may be separated by ${a} or by ${b}; name the separator, as in --delimiter ${b}`,
+  );
+}
+
+function readingOf(
+  lines: readonly string[],
+  delimiter: string,
+  isNamed: boolean,
+): Reading {
+  const rowsBelow = (count: number) => {
+    const rows = sampleRows(lines.slice(count), delimiter);
+    // The sample may end inside a quoted cell.
+    const isTruncated = lines.length >= SAMPLE_LINE_COUNT - 1 &&
+      rows.length > 1;
+    return isTruncated ? rows.slice(0, -1) : rows;
+  };
+  let titleCount = lines.slice(0, TITLE_COUNT_MAX + 1).findIndex((line) =>
+    !isTitle(sampleRows([line], delimiter)[0])
+  );
+  if (titleCount < 0 || !startsTable(rowsBelow(titleCount), isNamed)) {
+    titleCount = 0;
+  }
+  const rows = rowsBelow(titleCount);
+  return { delimiter, titleCount, rows, height: tableHeight(rows) };
+}
+
+/** A title has one cell at most. A spreadsheet pads it with empty cells. */
+function isTitle(cells: readonly string[] | null): boolean {
+  return cells !== null && cells.slice(1).every((cell) => cell === "");
+}
+
+/** Whether rows below a title begin with a header. `Lee, Ann` is more likely a cell of a single column. */
+function startsTable(rows: Reading["rows"], isNamed: boolean): boolean {
+  return tableHeight(rows) >= 2 &&
+    rows[0]!.every((cell) =>
+      /\p{L}/u.test(cell) && (isNamed || !cell.startsWith(" "))
+    );
+}
+
+/** A padded title that was not skipped would become the header, and the header a row. */
+function checkNoTitle(
+  { rows: [header, ...below] }: Reading,
+  path: string,
+): void {
+  if (
+    header !== null && header.length > 1 && isTitle(header) &&
+    !below.every(isTitle)
+  ) {
+    throw new RecordError(
+      `${path}: the first line has only one name, so it may be a title; remove it, or name each column`,
+    );
+  }
+}
