@@ -103,16 +103,21 @@ export function parseJwks(bytes: Uint8Array): readonly Jwk[] {
     const { keys } = JSON.parse(decodeUtf8(bytes)) as { keys: readonly Jwk[] };
     return keys.filter(({ kty, use }) =>
       typeof kty === "string" && kty !== "oct" && (use ?? "sig") === "sig"
-    ).map(withUrlEncoding);
+    ).map(publicKeyOf);
   } catch {
     throw new SaslError("the document is not a JSON Web Key Set (JWKS)");
   }
 }
 
+/** Key vaults add the private key's `key_ops`, and a file may hold that key. Java accepts both, and jose neither. */
+const PUBLIC_MEMBERS = ["kty", "kid", "alg", "crv", "n", "e", "x", "y"];
+
 /** Some issuers pad their numbers or use plain base64, which Java accepts. */
-function withUrlEncoding(key: Jwk): Jwk {
+function publicKeyOf(key: Jwk): Jwk {
   return Object.fromEntries(
-    Object.entries(key).map(([name, value]) => [
+    Object.entries(key).filter(([name]) => PUBLIC_MEMBERS.includes(name)).map((
+      [name, value],
+    ) => [
       name,
       /^[nexy]$/.test(name) && typeof value === "string"
         ? value.replaceAll("=", "").replaceAll("+", "-").replaceAll("/", "_")

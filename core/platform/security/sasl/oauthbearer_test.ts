@@ -1,6 +1,11 @@
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
-import { decodeUtf8, encodeBase64Url, encodeUtf8 } from "../../base/bytes.ts";
+import {
+  decodeBase64Url,
+  decodeUtf8,
+  encodeBase64Url,
+  encodeUtf8,
+} from "../../base/bytes.ts";
 import { Secret } from "../../config/secret.ts";
 import { Jwks, parseJwks } from "./jwks.ts";
 import type { Jwk, JwtRules } from "./jwt.ts";
@@ -30,7 +35,9 @@ const jwkOf = (key: KeyObject, kid: string): Jwk => ({
   ...key.export({ format: "jwk" }),
   kid,
 });
-const KEYS = [
+const modulus = jwkOf(rsa.publicKey, "").n!;
+const signedModulus = Uint8Array.of(0, ...decodeBase64Url(modulus));
+const PUBLISHED = [
   jwkOf(rsa.publicKey, "rsa"),
   jwkOf(ec.publicKey, "ec"),
   jwkOf(ec384.publicKey, "ec384"),
@@ -38,7 +45,12 @@ const KEYS = [
   jwkOf(weak.publicKey, "weak"),
   { ...jwkOf(rsa.publicKey, "only-ps"), alg: "PS256" },
   jwkOf(ed.publicKey, "ed"),
+  // Java's BigInteger adds a zero byte to a modulus, and some issuers publish that.
+  { ...jwkOf(rsa.publicKey, "signed"), n: encodeBase64Url(signedModulus) },
+  { ...jwkOf(rsa.publicKey, "vault"), key_ops: ["sign", "verify", "wrapKey"] },
+  jwkOf(rsa.privateKey, "private"),
 ];
+const KEYS = parseJwks(encodeUtf8(JSON.stringify({ keys: PUBLISHED })));
 
 function tokenOf(
   header: { readonly alg: string; readonly kid?: string },
@@ -92,6 +104,9 @@ Deno.test("a token signed with each kind of key authenticates a client", async (
     ["ES256", "ec", ec.privateKey],
     ["RS512", "rsa", rsa.privateKey],
     ["PS384", "rsa", rsa.privateKey],
+    ["RS256", "signed", rsa.privateKey],
+    ["RS256", "vault", rsa.privateKey],
+    ["RS256", "private", rsa.privateKey],
     ["ES384", "ec384", ec384.privateKey],
     ["ES512", "ec521", ec521.privateKey],
     ["EdDSA", "ed", ed.privateKey],
