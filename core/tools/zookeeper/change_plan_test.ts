@@ -106,6 +106,13 @@ Deno.test("planGrowth() adds one server at a time, each configured with all earl
   );
 });
 
+Deno.test("planGrowth() names the client address of a server without a zoo.cfg, which would listen on loopback", () => {
+  const status = statusWith({ 1: F, 2: F, 3: L });
+  const member = parseMember("4", "zk4:2888:3888");
+  const [start] = planGrowth(status, [member], DYNAMIC);
+  match(start.what, / clientPort=2181 clientPortAddress=zk4 /);
+});
+
 Deno.test("planGrowth() rejects an existing member, and an address that is in use", () => {
   const status = statusWith({ 1: F, 2: F, 3: L });
   rejected(() => planGrowth(status, [joiner(2)], DYNAMIC), /member already/);

@@ -147,7 +147,7 @@ export class PlanSteps {
           `--server ${quoted(serverFlag(each))}`
         ),
         ...member.client === null && address !== null
-          ? [`clientPort=${port}`]
+          ? [`clientPort=${port}`, quoted(`clientPortAddress=${host}`)]
           : [],
         "reconfigEnabled=true",
       ];
