@@ -54,4 +54,7 @@ Deno.test("a server whose clients cannot log in does not start with credentials"
         new RegExp(`its ${credentials} without a login: .*--anonymous`),
       );
     }
+    // The client ignores white space around the protocol, so the server must ask for logins.
+    const padded = "sql server -X security.protocol=\tSASL_SSL";
+    match((await kq(padded, { exitCode: 2 })).stderr, /or --anonymous/);
   }));

@@ -32,13 +32,18 @@ const PRIVATE_KEYS = [
   "ssl.key.pem",
 ];
 
+/** As the client reads it. */
+function protocolOf(config: ReadonlyMap<string, string>): string {
+  return config.get("security.protocol")?.trim().toUpperCase() ?? "";
+}
+
 /** The server's credentials that its clients cannot log in with; `null` if it has none. */
 function unsharedCredentials(
   config: ReadonlyMap<string, string>,
   registries: readonly URL[] | null,
 ): string | null {
   if (
-    /^SSL$/i.test(config.get("security.protocol")?.trim() ?? "") &&
+    protocolOf(config) === "SSL" &&
     PRIVATE_KEYS.some((key) => config.get(key))
   ) return "client certificate";
   return registries?.some(({ username }) => username !== "")
@@ -62,7 +67,7 @@ export function loginsOf(
   },
   registries: readonly URL[] | null = null,
 ): Logins | null {
-  if (anonymous || !/^SASL_/i.test(config.get("security.protocol") ?? "")) {
+  if (anonymous || !protocolOf(config).startsWith("SASL_")) {
     const credentials = anonymous
       ? null
       : unsharedCredentials(config, registries);
