@@ -11,6 +11,7 @@ import {
   type ConnectionFlags,
   resolveConfig,
 } from "../../core/tools/cli/connection.ts";
+import { quoted } from "../../core/platform/base/command_call.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -192,7 +193,9 @@ async function configOf(
   const name = fileNameOf(file).replace(/\.\w+$/, "");
   throw new UsageError(
     `${file} has no application.id: add export const config = { "application.id": "NAME" }, with a name that no other project has; ` +
-      `to continue an application that kq 1 ran without an id, pass --override application.id=${name}`,
+      `to continue an application that kq 1 ran without an id, pass --override ${
+        quoted(`application.id=${name}`)
+      }`,
   );
 }
 

@@ -2,6 +2,7 @@
 // so the policy is changed for a moment. Retention is turned off in the same request: it would
 // delete records that the purge keeps, above all if the command is killed halfway.
 
+import { commandLine } from "../../core/platform/base/command_call.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { RecordsToDelete } from "../../core/client/admin/partitions.ts";
 import {
@@ -96,7 +97,12 @@ export async function purgeRecords(
         context.incomplete(
           `cannot restore the settings of ${name} (${
             asError(error).message
-          }); run kq config set topic ${name} cleanup.policy=compact`,
+          }); run ${
+            commandLine({
+              command: "config set",
+              args: ["topic", name, "cleanup.policy=compact"],
+            })
+          }`,
         )
       );
     }

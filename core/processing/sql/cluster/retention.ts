@@ -102,7 +102,12 @@ export async function retentionWarning(
     return `topic ${topic} has a shorter retention than its input, so it loses older records: ` +
       `to keep them${
         outgrowsInput ? " and let the topic grow without limit" : ""
-      }, run kq config set topic ${topic} ${settings.join(" ")}`;
+      }, run ${
+        commandLine({
+          command: "config set",
+          args: ["topic", topic, ...settings],
+        })
+      }`;
   }
   return outgrowsInput
     ? `topic ${topic} grows without limit, because its input is compacted and keeps records of any age: ` +
