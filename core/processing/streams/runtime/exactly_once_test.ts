@@ -9,16 +9,20 @@ import {
 } from "node:assert/strict";
 import { createProducer } from "../../../client/producer.ts";
 import { sleep } from "../../../platform/host/host.ts";
+import { FakeCluster } from "../../../testing/fakes/fake_broker.ts";
+import { limitToRelease } from "../../../testing/fakes/old_broker.ts";
 import {
   StreamsInstance,
   withWords,
   wordCount,
 } from "../../../testing/fixtures/streams_fixture.ts";
 import { withTenants } from "../../../testing/fixtures/tenant_world.ts";
+import { simHost } from "../../../testing/sim/host.ts";
 import { serdes, streamsBuilder } from "../mod.ts";
+import { MemoryDatabases } from "../state/memory_databases.ts";
 import { CommitTimes } from "./commit_times.ts";
 import { readStreamsSettings, type StreamsSettings } from "./settings.ts";
-import type { Runnable } from "./streams.ts";
+import { createStreams, type Runnable } from "./streams.ts";
 
 function copying(): Runnable {
   const builder = streamsBuilder({ key: serdes.string, value: serdes.string });
@@ -138,3 +142,22 @@ Deno.test("a missing permission stops the start, and the printed grant is enough
     await world.must("admin", grant.replace("USER", "alice"));
     await (await run()).close();
   }));
+
+Deno.test("an old Kafka stops the start, and the error names the setting", async () => {
+  const sim = simHost(1), fake = new FakeCluster(sim, 1);
+  limitToRelease(fake.broker(1), "2.4");
+  await sim.run(async () => {
+    await fake.start();
+    for (const topic of ["lines", "counts"]) fake.state.createTopic(topic);
+    const streams = createStreams(
+      { ...sim.host, databases: new MemoryDatabases() },
+      wordCount("lines"),
+      { "application.id": "app", "bootstrap.servers": fake.bootstrap },
+    );
+    await rejects(
+      streams.start(),
+      /2\.5.*upgrade the brokers, or set processing.guarantee=at_least_once/,
+    );
+    await streams.close();
+  });
+});
