@@ -33,12 +33,11 @@ function fixed(name: string, level: number, minLevel = 1): Feature {
 
 function featuresOf(
   config: BrokerConfig,
-  supportsStreamsGroups: boolean,
 ): Feature[] {
   const features = [
     fixed("group.version", 1),
     fixed("share.version", 2),
-    { ...fixed(STREAMS_FEATURE, 1), level: +supportsStreamsGroups },
+    fixed(STREAMS_FEATURE, 1),
     fixed("transaction.version", 2),
   ];
   // Tools take `metadata.version` to mean that the cluster has no ZooKeeper.
@@ -56,9 +55,8 @@ function featuresOf(
 export function featureFields(
   config: BrokerConfig,
   apiVersion: number,
-  supportsStreamsGroups = true,
 ) {
-  const features = featuresOf(config, supportsStreamsGroups);
+  const features = featuresOf(config);
   return {
     supportedFeatures: features
       .filter(({ minLevel, level }) =>
@@ -83,9 +81,8 @@ export function featureFields(
 export function updateFeatures(
   { featureUpdates }: UpdateFeaturesRequest,
   config: BrokerConfig,
-  supportsStreamsGroups = true,
 ) {
-  const features = featuresOf(config, supportsStreamsGroups);
+  const features = featuresOf(config);
   for (const { feature: name, maxVersionLevel: wanted } of featureUpdates) {
     const feature = features.find((each) => each.name === name);
     if (wanted === (feature?.level ?? 0)) continue;
@@ -109,9 +106,6 @@ export function updateFeaturesFailure(failure: Failure) {
 
 function whyFixed(feature: Feature | undefined): string {
   if (feature === undefined) return "kq does not support this feature.";
-  if (feature.name === STREAMS_FEATURE) {
-    return "it is 1 as soon as all brokers support streams groups.";
-  }
   return feature.name === "kraft.version"
     ? "it is 1 with controller.quorum.bootstrap.servers and 0 with " +
       "controller.quorum.voters; change that setting and restart the nodes."

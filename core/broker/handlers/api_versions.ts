@@ -62,11 +62,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
         // A client that has seen a feature uses it with all brokers.
         ...cluster.isMixed
           ? { finalizedFeaturesEpoch: FEATURES_EPOCH }
-          : featureFields(
-            broker.config,
-            apiVersion,
-            !cluster.isMixed,
-          ),
+          : featureFields(broker.config, apiVersion),
       };
     },
     failure: ({ errorCode }, _request, { broker }) => ({

@@ -31,7 +31,6 @@ export function describeController(
         ? net.self.host
         : "",
     release: VERSION,
-    minIsr: context.config["min.insync.replicas"],
     settings: controllerSettingsOf(context.config),
     fsyncMs: view
       ? recentFsyncMs(view.store.fsyncs, context.host.clock.monotonicMs())

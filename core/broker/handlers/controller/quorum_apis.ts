@@ -92,14 +92,10 @@ const describeVoters = serve(describeVotersRequest, describeVotersResponse, {
   requires: [["Describe", "Cluster"]],
   handle: async ({ compare }, { broker }: HandlerContext<"quorum">) => {
     const { controllerSettings } = controllersOf(broker);
-    const minIsr = controllerSettings.find(({ name }) =>
-      name === "min.insync.replicas"
-    );
     return {
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
       ...await controllersOf(broker).describeVoters(compare),
-      controllerMinIsr: Number(minIsr?.value ?? 1),
       controllerSettings,
     };
   },
@@ -110,10 +106,7 @@ const features = serve(updateFeaturesRequest, updateFeaturesResponse, {
   versions: [0, 2],
   requires: [["Alter", "Cluster"]],
   handle: (request, { broker }: HandlerContext<"quorum">) => {
-    const { isMixed } = broker.cluster;
-    if (!isMixed) {
-      return updateFeatures(request, broker.config, !isMixed);
-    }
+    if (!broker.cluster.isMixed) return updateFeatures(request, broker.config);
     throw new KafkaError(
       "FEATURE_UPDATE_FAILED",
       "Features are off while the cluster has Apache Kafka brokers.",

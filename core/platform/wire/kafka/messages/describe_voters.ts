@@ -37,9 +37,8 @@ export const describeVotersResponse = message({
         fsyncMs: { type: "int32", tag: 0 },
       },
     },
-    /** The `min.insync.replicas` of the remote controller that the responding node last connected to. */
-    controllerMinIsr: { type: "int32", tag: 0, default: 1 },
-    /** The `settings` that the same controller has reported in OpenQuorumChannel. */
+    // Do not reuse tag 0, which 1.0.0 reads.
+    /** The `settings` of the remote controller that the responding node last connected to. */
     controllerSettings: { tag: 1, array: { name: "string", value: "string" } },
   },
 });

@@ -68,10 +68,9 @@ export const openQuorumChannelResponse = message({
         setAside: { array: { path: "string", reason: "string" } },
       },
     },
-    /** The host that the controller's settings advertise; empty if they name none, and from an older release. */
+    /** The host that the controller's settings advertise; empty if they name none. */
     advertisedHost: { type: "string", tag: 1, default: "" },
-    /** The `min.insync.replicas` in the controller's settings. */
-    minIsr: { type: "int32", tag: 2, default: 1 },
+    // Do not reuse tag 2, which 1.0.0 reads.
     /** The controller's values of the settings that Kafka reads there, unless they are defaults. */
     settings: { tag: 3, array: { name: "string", value: "string" } },
     /** How long the latest fsyncs of its metadata took at least; 0 if there was none recently. */
