@@ -28,12 +28,7 @@ import type { Admin } from "../../core/client/admin.ts";
 import { nodeUserError } from "../../core/tools/access/node_user.ts";
 import { nodeUserOf } from "../../core/tools/health/voters.ts";
 import type { Change } from "../../core/tools/apply/plan.ts";
-import { movedKeyHarms } from "../../core/tools/topics/added_partitions.ts";
-import { retentionHarms } from "../../core/tools/configs/retention_cost.ts";
-import {
-  type ConfigChanges,
-  ConfigResourceType,
-} from "../../core/client/admin/types.ts";
+import { topicHarms } from "../../core/tools/apply/topic_harms.ts";
 import { FactorChanges } from "../../core/tools/apply/factor_changes.ts";
 import { planUndo } from "../../core/tools/apply/plan_undo.ts";
 import {
@@ -188,21 +183,15 @@ export default command({
         );
       }
 
-      const topicsOf = (type: "addPartitions" | "deleteTopic") =>
-        changes.filter(({ step }) => step.type === type).map(({ name }) =>
-          name
-        );
-      found.push(
-        ...await movedKeyHarms(context, admin, topicsOf("addPartitions")),
-      );
-      const deleted = topicsOf("deleteTopic");
+      const deleted = changes.filter(({ step }) => step.type === "deleteTopic")
+        .map(({ name }) => name);
       await noteTopicDeletions(context, flags, admin, deleted);
       const factors = new FactorChanges(context, admin, bytesPerSecond);
       const execution = new Execution(context, admin, changes, factors);
       if (!flags["dry-run"]) await execution.validate();
       else if (!flags["plan-only"]) await execution.askCluster();
       found.push(
-        ...await retentionHarms(context, admin, topicConfigChanges(changes)),
+        ...await topicHarms(context, admin, changes),
       );
       if (flags["plan-only"]) return ExitCode.DRIFT;
       await runChange(context, admin, flags, {
@@ -246,17 +235,6 @@ export default command({
     });
   },
 });
-
-function topicConfigChanges(changes: readonly Change[]): ConfigChanges[] {
-  return changes.flatMap(({ name, step }) =>
-    step.type === "configure"
-      ? [{
-        resource: { type: ConfigResourceType.topic, name },
-        changes: step.changes,
-      }]
-      : []
-  );
-}
 
 /**
  * Setting the nodes' password only gets a warning, because it is usually the same as before.

@@ -430,33 +430,49 @@ function readPassword(
   }
 }
 
-/** Waits briefly until the changes can be read back, so that the next command sees them. */
+/**
+ * Waits briefly until the changes can be read back, so that the next command sees them.
+ *
+ * @param skippedCount How many changes of the plan were left out.
+ */
 export async function awaitVisible(
   admin: Admin,
   file: Definition,
+  skippedCount = 0,
 ): Promise<void> {
   const { clock } = admin.cluster.host;
   const deadlineMs = clock.monotonicMs() + VISIBLE_TIMEOUT_MS;
   while (clock.monotonicMs() < deadlineMs) {
     const rest = await readPlan(admin, file, {}).catch(() => null);
-    if (rest?.length === 0) return;
+    if (rest !== null && rest.length <= skippedCount) return;
     await sleep(clock, POLL_MS);
   }
 }
 
-/** For `--apply`: logs the plan and applies it. Never deletes. */
+/**
+ * For `--apply`: logs the plan and applies it. Never deletes.
+ *
+ * @param mustSkip Selects the validated changes to leave out. A new cluster has none.
+ */
 export async function applyAtStartup(
   environment: Environment,
   admin: Admin,
   file: Definition,
+  mustSkip?: (change: Change) => Promise<boolean>,
 ): Promise<void> {
-  const changes = await readPlan(admin, file, {});
-  if (changes.length === 0) return;
-  const execution = new Execution(environment, admin, changes);
+  const planned = await readPlan(admin, file, {});
+  if (planned.length === 0) return;
+  let execution = new Execution(environment, admin, planned);
   await execution.validate();
+  const skips = await Promise.all(planned.map((change) => mustSkip?.(change)));
+  const changes = planned.filter((_, index) => !skips[index]);
+  if (changes.length < planned.length) {
+    execution = new Execution(environment, admin, changes);
+    await execution.validate();
+  }
   environment.process.writeStderr(
     encodeUtf8(changes.map((change) => `${describeChange(change)}\n`).join("")),
   );
   await execution.apply();
-  await awaitVisible(admin, file);
+  await awaitVisible(admin, file, planned.length - changes.length);
 }

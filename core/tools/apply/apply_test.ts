@@ -105,6 +105,52 @@ Deno.test("apply is idempotent, validates first, and deletes only with --prune",
   }
 });
 
+Deno.test("--apply skips the changes that would delete records or misplace keys", async () => {
+  const directory = await Deno.makeTempDir();
+  const start = async (topics: string) => {
+    await Deno.writeTextFile(`${directory}/f.yaml`, `topics: [${topics}]`);
+    return await startTestBroker(`${directory}/data`, [
+      "--apply",
+      `${directory}/f.yaml`,
+    ]);
+  };
+  const compacted = "name: prices, config: {cleanup.policy: compact}";
+  let broker = await start(`{name: orders}, {name: empty}, {${compacted}}`);
+  try {
+    for (const topic of ["orders", "prices"]) {
+      await broker.kq(["produce", topic, "--key", "k"], { stdin: "v\n" });
+    }
+    await broker.stop();
+    const short = "config: {retention.ms: 7}";
+    broker = await start(
+      `{name: orders, partitions: 2, ${short}}, {name: empty, ${short}}, {${compacted}, partitions: 2}`,
+    );
+    const { stdout } = await broker.kq(["export", "-o", "json"]);
+    const topics: { name: string; partitions: number; config?: object }[] =
+      JSON.parse(stdout).topics;
+    deepEqual(
+      topics.map((each) => [
+        each.name,
+        each.partitions,
+        Object.keys(each.config ?? {}),
+      ]),
+      [
+        ["empty", 1, ["retention.ms"]],
+        ["orders", 2, []],
+        ["prices", 1, ["cleanup.policy"]],
+      ],
+    );
+    match(
+      broker.process.stderr,
+      /skips "update topic orders .*may delete records for good; .* kq apply \S+ --yes/,
+    );
+    match(broker.process.stderr, /skips "update topic prices .*misplace keys/);
+  } finally {
+    await broker.stop();
+    await Deno.remove(directory, { recursive: true });
+  }
+});
+
 Deno.test("a file's size, depth and aliases are limited", async () => {
   const level = (n: number) =>
     `x-${n}: &a${n} {<<: [${Array(9).fill(`*a${n - 1}`)}]}\n`;

@@ -1,5 +1,6 @@
 // Flags shared by the commands that start brokers.
 
+import { commandLine } from "../../platform/base/command_call.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { readText, sourceName } from "../cli/read_text.ts";
 import type { ClientNet } from "../../platform/host/host.ts";
@@ -38,7 +39,8 @@ export async function prepareApply(
   const { parseDefinition } = await import(
     "../apply/definition.ts"
   );
-  const { applyAtStartup } = await import("../apply/apply.ts");
+  const { applyAtStartup, describeChange } = await import("../apply/apply.ts");
+  const { topicHarms } = await import("../apply/topic_harms.ts");
   const { createAdmin } = await import("../../client/admin.ts");
   const file = await parseDefinition(
     await readText(context, path),
@@ -49,7 +51,23 @@ export async function prepareApply(
       "bootstrap.servers": bootstrapServers,
     });
     try {
-      await applyAtStartup(context, admin, file);
+      // No user can accept harm here, and a failed start would be an outage.
+      await applyAtStartup(context, admin, file, async (change) => {
+        const [harm] = await topicHarms(context, admin, [change]);
+        if (harm === undefined) return false;
+        context.note(
+          `warning: --apply skips "${
+            describeChange(change)
+          }", because it may ${harm}; to accept that, run ${
+            commandLine({
+              command: "apply",
+              args: [path],
+              flags: { yes: true },
+            })
+          }`,
+        );
+        return true;
+      });
     } finally {
       admin.close();
     }
