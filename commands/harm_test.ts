@@ -191,6 +191,18 @@ const ROWS: readonly Row[] = [
     harmless: `${RESTORE} --overwrite --yes --skip-access`,
   },
   {
+    harm: "widen access",
+    flag: "force",
+    effect: "user list -o wide",
+    setup: [
+      "user create $T",
+      BACKUP,
+      "user rotate $T --iterations 5000",
+    ],
+    harmful: `${RESTORE} --overwrite --yes`,
+    harmless: `${RESTORE} --overwrite --yes --skip-access`,
+  },
+  {
     harm: "copy records with a different result",
     flag: "yes",
     effect: "consume $T-short --count",

@@ -125,7 +125,7 @@ const FLAGS = {
   force: {
     kind: "switch",
     doc:
-      "Continue even if records expire at once, a cluster in use gets back deleted users or ACLs, or the restore may fill the disks or lock out the nodes",
+      "As --yes, and continue even if records expire at once, a cluster in use gets back former users, passwords or ACLs, or the restore may fill the disks or lock out the nodes",
   },
   ...partialFlags,
   ...outputFlags,
@@ -224,7 +224,13 @@ export default command({
             const question = `Delete and replace ${doomed.join(", ")}?`;
             if (
               doomed.length > 0
-            ) await requireConfirmation(context, flags.yes, question);
+            ) {
+              await requireConfirmation(
+                context,
+                flags.yes || flags.force,
+                question,
+              );
+            }
             if (doomed.length > 0) {
               context.note("verifying the backup before any topic is deleted");
               await withLease(

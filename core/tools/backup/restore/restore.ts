@@ -164,7 +164,14 @@ export class Restore {
       harms.push(
         ...await retrying(
           job,
-          () => revivedAccessHarms(job, admin, snapshot, planned),
+          () =>
+            revivedAccessHarms(
+              job,
+              admin,
+              snapshot,
+              planned,
+              options.overwrites,
+            ),
         ),
       );
     }

@@ -7,38 +7,40 @@ import { aclName, readAcls } from "../../access/acls.ts";
 import { notChecked } from "../../cli/check_result.ts";
 import type { Harm } from "../../cli/harm.ts";
 import { nameList } from "../../cli/item_errors.ts";
+import { exportCredentials } from "../../inventory/credentials.ts";
+import { readProtectedUsers } from "../../inventory/prepare_restore.ts";
 import { isDenied, lacksFeature } from "../../inventory/read_errors.ts";
-import type { AccessSettings } from "../snapshot.ts";
+import type { AccessSettings, UserCredential } from "../snapshot.ts";
 import type { CheckingJob, PlannedTopic } from "./target.ts";
 
-/** Warns of the backup's users and allow ACLs that the cluster lacks, unless the cluster is new. */
+/** Warns of the backup's users, passwords and allow ACLs that the cluster lacks, unless the cluster is new. */
 export async function revivedAccessHarms(
   job: CheckingJob,
   admin: Admin,
   { users, acls }: AccessSettings,
   planned: readonly PlannedTopic[],
+  overwrites: boolean,
 ): Promise<Harm[]> {
-  const wanted = {
-    users: users.filter(({ credential }) => credential !== null)
-      .map(({ name }) => name),
-    ACLs: acls.filter((acl) => acl.permissionType === permissions.Allow)
-      .map(aclName),
-  };
-  if (wanted.users.length + wanted.ACLs.length === 0) return [];
-  if (!await isInUse(admin, planned)) return [];
-  const readers = {
-    users: async () => (await admin.listUsers()).map(({ name }) => name),
-    ACLs: async () => (await readAcls(admin)).map(aclName),
-  };
+  const restored = users.filter(({ credential }) => credential !== null);
+  const allowed = acls.filter((acl) =>
+    acl.permissionType === permissions.Allow
+  );
+  const finders = Object.entries({
+    "users that may have been deleted": restored.length > 0 &&
+      (async () => lacking(restored, await admin.listUsers(), nameOf)),
+    "passwords that may have been changed": restored.length > 0 &&
+      overwrites && (() => formerPasswords(admin, restored)),
+    "ACLs that may have been deleted": allowed.length > 0 &&
+      (async () => lacking(allowed, await readAcls(admin), aclName)),
+  }).flatMap(([what, find]) => find ? [{ what, find }] : []);
+  if (finders.length === 0 || !await isInUse(admin, planned)) return [];
   const harms: Harm[] = [];
-  for (const kind of ["users", "ACLs"] as const) {
-    if (wanted[kind].length === 0) continue;
+  for (const { what, find } of finders) {
     try {
-      const existing = new Set(await readers[kind]());
-      const revived = [...new Set(wanted[kind]).difference(existing)];
+      const revived = await find();
       if (revived.length === 0) continue;
       job.note(
-        `warning: this cluster is in use, and the restore adds ${kind} that may have been deleted on purpose: ${
+        `warning: this cluster is in use, and the restore adds ${what} on purpose: ${
           nameList(revived)
         }; --skip-access omits them`,
       );
@@ -47,12 +49,41 @@ export async function revivedAccessHarms(
       if (lacksFeature(error)) continue;
       if (!isDenied(error)) throw error;
       job.notChecked(
-        notChecked(`whether the restore revives ${kind}`, error as Error),
+        notChecked(`whether the restore adds ${what}`, error as Error),
       );
     }
     harms.push("widen access");
   }
   return harms;
+}
+
+function nameOf({ name }: { readonly name: string }): string {
+  return name;
+}
+
+/** The names of the wanted items that do not exist. */
+function lacking<T>(
+  wanted: readonly T[],
+  existing: readonly T[],
+  name: (item: T) => string,
+): string[] {
+  return [...new Set(wanted.map(name)).difference(new Set(existing.map(name)))];
+}
+
+/** The existing users whose password `--overwrite` would replace with another. */
+async function formerPasswords(
+  admin: Admin,
+  restored: readonly UserCredential[],
+): Promise<string[]> {
+  const kept = await readProtectedUsers(admin);
+  if (kept === null) return [];
+  const current = await exportCredentials(admin);
+  const names = new Set(current.map(nameOf)).difference(kept);
+  const credentials = new Set(current.map(({ credential }) => credential));
+  const changed = restored.filter(({ name, credential }) =>
+    names.has(name) && !credentials.has(credential!)
+  );
+  return [...new Set(changed.map(nameOf))];
 }
 
 /** Whether the cluster has a topic, also in its trash, that neither its brokers nor this restore created. */
