@@ -2,6 +2,7 @@
 // temporary file, synced and renamed, so a crash leaves it whole or absent.
 
 import { encodeHex } from "../base/bytes.ts";
+import { crc32OfText } from "../base/crc32.ts";
 import { DAY_MS, MIB } from "../base/units.ts";
 import {
   type Host,
@@ -21,8 +22,8 @@ import {
 } from "./object_store.ts";
 import { folderOf, withoutTrailingSlash, withSlashes } from "../host/paths.ts";
 
-/** Starts the name of a temporary file. No key contains it, so listings skip these files. */
-const TEMPORARY_PREFIX = "~";
+/** The name of a temporary file. No key contains `~`, so listings skip these files. */
+const TEMPORARY = /^\.?~/;
 /** A temporary file of this age was left by a process that was killed. */
 const ABANDONED_MS = DAY_MS;
 /** Disk calls are synchronous; other work runs between slices of this size. */
@@ -54,7 +55,7 @@ export class DirectoryStore implements ObjectStore {
         created.push(up);
       }
       disk.makeDirectory(folder);
-      const name = TEMPORARY_PREFIX + encodeHex(this.#host.randomBytes(12));
+      const name = temporaryPrefix(key) + encodeHex(this.#host.randomBytes(12));
       const temporary = `${folder}/${name}`;
       const file = disk.open(temporary, this.#mode);
       try {
@@ -139,6 +140,15 @@ export class DirectoryStore implements ObjectStore {
     });
   }
 
+  removeUnfinished(key: string): Promise<void> {
+    return this.#run("delete", key, (path) => {
+      const folder = folderOf(path), prefix = temporaryPrefix(key);
+      for (const name of this.#namesIn(folder)) {
+        if (name.startsWith(prefix)) this.#tryRemove(`${folder}/${name}`);
+      }
+    });
+  }
+
   close(): void {
     this.#isClosed = true;
   }
@@ -178,7 +188,7 @@ export class DirectoryStore implements ObjectStore {
       const folder = `${this.url}/${up}`;
       const paths = this.#namesIn(folder).map((name) => `${folder}/${name}`);
       const isAbandoned = (path: string) =>
-        path.startsWith(TEMPORARY_PREFIX, folder.length + 1) &&
+        TEMPORARY.test(path.slice(folder.length + 1)) &&
         clock.wallMs() - (disk.stat(path)?.modifiedMs ?? 0) > ABANDONED_MS;
       if (!paths.every(isAbandoned)) return;
       for (const path of [...paths, folder]) this.#tryRemove(path);
@@ -236,6 +246,11 @@ export class DirectoryStore implements ObjectStore {
       });
     }
   }
+}
+
+/** The dot hides the file from other programs that read the folder. */
+function temporaryPrefix(key: string): string {
+  return `.~${crc32OfText(key).toString(16)}-`;
 }
 
 function kindOf({ kind }: HostError, action: string): ObjectStoreErrorKind {

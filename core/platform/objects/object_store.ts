@@ -1,4 +1,4 @@
-// An object store: a directory or an S3 bucket. Backups and tiered storage use nothing
+// An object store: a directory or an S3 bucket. Backups, tiered storage and exports use nothing
 // but this interface, so the simulator can fail every request.
 //
 // There are no conditional writes and no multipart uploads, because servers differ in
@@ -50,6 +50,8 @@ export interface ObjectStore {
   listFolders(folder: string): Promise<string[]>;
   /** Deletes an object. It is not an error if there is none. */
   delete(key: string): Promise<void>;
+  /** Deletes what a killed `put` of this key has left; a `put` in progress may then fail. Missing if nothing can be left. */
+  removeUnfinished?(key: string): Promise<void>;
   /** Fails the requests in flight with `closed`, and releases connections. */
   close(): void;
 }
