@@ -153,6 +153,34 @@ export const FLAGS = {
       "With -o csv, which always escapes formulas: escape control characters too",
   },
   ...parquetFlags,
+  "output-dir": {
+    kind: "text",
+    value: "DIR|URL",
+    doc:
+      "With --group: write each record to exactly one file in this folder, local or s3://",
+  },
+  "file-size": {
+    kind: "text",
+    value: "SIZE",
+    doc: "With --output-dir: start a new file at this size (default 16MiB)",
+  },
+  "file-age": {
+    kind: "duration",
+    doc:
+      "With --output-dir: write a file this long after its first record was read (default 10m)",
+  },
+  "batch-size": {
+    kind: "whole",
+    min: 1,
+    value: "N",
+    doc:
+      "With a command: give it at most N records at once (default 10000), and about 16 MiB",
+  },
+  "batch-age": {
+    kind: "duration",
+    doc:
+      "With a command: run it this long after the batch's first record was read (default 1s)",
+  },
   decode: {
     kind: "text",
     value: "value|key|both|auto|none",

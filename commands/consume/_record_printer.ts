@@ -1,4 +1,4 @@
-// Prints records to standard output as they arrive, in any format.
+// Prints records as they arrive, in any format.
 
 import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import type { Output } from "../../core/tools/cli/output.ts";
@@ -24,15 +24,24 @@ import { padded, widthOf } from "../../core/tools/cli/formats/text_width.ts";
 import { likelySchemaId } from "../../core/processing/schemas/framing.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { FormulaGuard } from "../../core/platform/base/csv.ts";
+import type { RecordDecoder } from "../../core/tools/registry/record_decoder.ts";
 
 /** Prints records one by one; `end` completes the document. */
 export interface RecordPrinter {
   /** Whether the output appears only with `end`, so that a failed read can leave none. */
   readonly isAtomic?: boolean;
+  /** The memory of the records that it has not written yet. */
+  heldBytes?(): number;
   /** Must not keep the record or its bytes. @returns What to wait for before the next record, if anything. */
   print(record: PrintedRecord): Promise<void> | void;
   end(): Promise<void>;
 }
+
+/** What a printer needs of standard output. */
+export type PrinterOutput = Pick<
+  Output,
+  "buffer" | "isTerminal" | "sendIfFull" | "text" | "line"
+>;
 
 interface PrinterOptions {
   /** In CSV, also in a pipe. */
@@ -56,7 +65,7 @@ const COLUMNS = [
 
 /** @throws {UsageError} If `format` is invalid. */
 export function recordPrinter(
-  out: Output,
+  out: PrinterOutput,
   output: OutputFormat | "text",
   format: string,
   options: PrinterOptions = {},
@@ -125,11 +134,27 @@ export function withDecodeHint(
   };
 }
 
+/** Decodes each record before it is printed. */
+export function withDecoder(
+  inner: RecordPrinter,
+  decoder: RecordDecoder | null,
+): RecordPrinter {
+  return decoder === null ? inner : {
+    print(record) {
+      const decoded = decoder.decode(record);
+      return decoded instanceof Promise
+        ? decoded.then((each) => inner.print(each))
+        : inner.print(decoded);
+    },
+    end: () => inner.end(),
+  };
+}
+
 function printer(print: RecordPrinter["print"]): RecordPrinter {
   return { print, end: () => Promise.resolve() };
 }
 
-function jsonPrinter(out: Output): RecordPrinter {
+function jsonPrinter(out: PrinterOutput): RecordPrinter {
   const write = jsonRecordWriter();
   let count = 0;
   return {
@@ -151,7 +176,7 @@ for (const start of "=+-@ \t\n\v\f\r\u00a0\u1680\u2000\u3000\ufeff") {
 }
 
 function csvPrinter(
-  out: Output,
+  out: PrinterOutput,
   { escapesControls }: PrinterOptions,
   formulas: FormulaGuard | null,
 ): RecordPrinter {
@@ -203,7 +228,7 @@ function csvPrinter(
  * columns start narrow and grow with their cells.
  */
 function tablePrinter(
-  out: Output,
+  out: PrinterOutput,
   isWide: boolean,
   { note }: PrinterOptions,
 ): RecordPrinter {

@@ -2,10 +2,10 @@
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { withBackupSource } from "../../core/tools/backup/backup_source.ts";
-import type { RecordPrinter } from "./_record_printer.ts";
 import { FLAGS } from "./_flags.ts";
 import { anyOf, chosenPartitions } from "./_topic_choice.ts";
 import { type ReadJob, readJob } from "./_read_job.ts";
+import { withDecoder } from "./_record_printer.ts";
 import { readDirectly } from "./_direct_consume.ts";
 
 export default withBackupSource(command({
@@ -30,6 +30,15 @@ export default withBackupSource(command({
     the pipe, so that each is printed at least once. TOPIC:N reads for a group without joining it.
     With a group.id in --command-config, a terminal only reads, and a pipe or a file needs --commit
     or --no-commit. enable.auto.commit=false acts as --no-commit.
+
+    With --output-dir, each record ends up in exactly one file, also after a crash or a rebalance. A
+    file is named TOPIC-PARTITION-FIRST-LAST after its offsets, and appears only when it is complete.
+    Open files are held in memory. If together they exceed 128 MiB and twice --file-size, the largest
+    is written early.
+
+    With -- COMMAND after the topics, the command gets each batch on standard input, as a whole
+    document in the output format. The batch is committed after exit code 0; any other stops kq. After
+    a crash, the command can get the last batch's records again. SIGTERM waits for the command.
 
     --last compares the last N records of each partition. With a search or a range, it
     compares all records that match.
@@ -62,12 +71,17 @@ export default withBackupSource(command({
     "kq consume __consumer_offsets --decode both -f '%k %v\\n'",
     "kq consume word-counts --value-type long -f '%k %v\\n'",
     "kq consume orders --group billing",
+    "kq consume orders --group lake --output-dir lake -o parquet --until-end",
+    "kq consume orders --group loader -o ndjson -- ./load-batch",
     "kq consume emails --share --group mailers -n 10",
     "kq consume orders --isolation-level read_uncommitted --until-end",
   ],
   finishesItself: true,
-  run: async (context, { flags, args }) => {
-    const job = await readJob(context, flags, args);
+  run: async (context, { flags, args, trailingCount = 0 }) => {
+    // In `kq consume -- -name`, the dashes only end the flags.
+    const topicCount = args.length - trailingCount || args.length;
+    const topics = args.slice(0, topicCount);
+    const job = await readJob(context, flags, topics, args.slice(topicCount));
     if (!job.commits || job.group === undefined) {
       return await readDirectly(context, job);
     }
@@ -94,7 +108,7 @@ async function joinShareGroup(
     group,
     topics: args,
     fromBeginning: flags["from-beginning"],
-    printer: decodingPrinter(job),
+    printer: withDecoder(job.printer, job.decoder),
     countMax,
     idleMs: flags["idle-timeout"] ?? Infinity,
     untilEmpty: flags["until-end"],
@@ -110,10 +124,13 @@ async function joinGroup(
   const { flags, args, config, expressions, isByHand, decoder } = job;
   const { isolationLevel, countMax, limits, awaitTransactions } = job;
   const { readAsGroup } = await import("./_group_consume.ts");
+  const { openSink, tuneForSink } = await import("./_open_sink.ts");
   config.set("group.id", group);
+  if (job.destination !== null) tuneForSink(config);
   return await readAsGroup(context, {
     config,
-    printer: decodingPrinter(job),
+    openSink: (context, consumer) => openSink(context, consumer, job),
+    decoder,
     ...expressions,
     startFlag: flags["from-beginning"]
       ? "--from-beginning"
@@ -131,16 +148,4 @@ async function joinGroup(
     awaitTransactions,
     choose: (admin) => chosenPartitions(context, admin, args, flags),
   }).finally(() => decoder?.noteSkipped());
-}
-
-function decodingPrinter({ printer, decoder }: ReadJob): RecordPrinter {
-  return decoder === null ? printer : {
-    ...printer,
-    print(record) {
-      const decoded = decoder.decode(record);
-      return decoded instanceof Promise
-        ? decoded.then(printer.print)
-        : printer.print(decoded);
-    },
-  };
 }

@@ -6,18 +6,13 @@ import { command } from "../../core/tools/cli/command.ts";
 import { resolveConfig } from "../../core/tools/cli/connection.ts";
 import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { recordFormatter } from "../../core/tools/cli/formats/record_writer.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import {
-  createJobRunner,
-  isExecutable,
-} from "../../core/platform/host/deno/commands.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { UserCommand } from "../../core/tools/cli/user_command.ts";
 import { shareConsumerConfig } from "../../core/platform/config/client/share_consumer_config.ts";
 import { recordVariables, Worker } from "./_worker.ts";
 
 /** EX_DATAERR of sysexits.h. */
 const REJECT_CODE = 65;
-/** As in a shell. */
-const NOT_FOUND = 127;
 const BACKOFF_MAX = "share.failure.backoff.max.ms";
 
 export default command({
@@ -114,12 +109,7 @@ export default command({
     if (!group) throw new UsageError("specify the share group: --group GROUP");
     const input = recordFormatter(flags.format ?? "%v");
     // Each start with a wrong command would use up a delivery attempt.
-    if (!isExecutable(words[0], process.env("PATH") ?? "/usr/bin:/bin")) {
-      throw new ExitError(
-        NOT_FOUND,
-        `cannot run ${JSON.stringify(words[0])}: no such executable file`,
-      );
-    }
+    const job = new UserCommand(process, words);
     const reader = new ShareReader(context, {
       config,
       group,
@@ -129,7 +119,6 @@ export default command({
       failedJobs: flags.discard ? "discard" : "keep",
       patienceMs: flags.timeout,
     });
-    const jobs = process.createJobRunner?.() ?? createJobRunner();
     const worker = new Worker(context, reader, {
       group,
       backoffMaxMs: flags["max-backoff"] ??
@@ -145,9 +134,7 @@ export default command({
       jobsMax: flags["max-messages"] ?? Infinity,
       untilEmpty: flags["until-empty"],
       mayDiscard: flags.discard,
-      // The writer may reuse its buffer.
-      startJob: (record) =>
-        jobs.start(words, recordVariables(record), input(record).slice()),
+      startJob: (record) => job.start(input(record), recordVariables(record)),
     });
     const stops = (["SIGHUP", "SIGINT", "SIGTERM"] as const).map((name) =>
       process.onSignal(name, () => worker.stop())
@@ -156,7 +143,7 @@ export default command({
       return await worker.run();
     } finally {
       await reader.close();
-      await jobs.close();
+      await job.close();
       for (const stop of stops) stop();
     }
   },

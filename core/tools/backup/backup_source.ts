@@ -34,11 +34,12 @@ export function withBackupSource(command: AnyCommand): AnyCommand {
       ...backupIdFlags,
       ...keyFileFlags,
     },
-    run: async (context, { flags, args }) => {
+    run: async (context, input) => {
+      const { flags } = input;
       if (flags.backup === undefined) {
         const stray = ["backup-id", "key-file"].find((name) => flags[name]);
         if (stray) throw new UsageError(`--${stray} needs --backup`);
-        return await command.run(context, { flags, args });
+        return await command.run(context, input);
       }
       const { readOffline } = await import(
         "./read_offline.ts"
@@ -46,7 +47,7 @@ export function withBackupSource(command: AnyCommand): AnyCommand {
       return await readOffline(
         context,
         flags as typeof flags & OfflineFlags,
-        (context, flags) => command.run(context, { flags, args }),
+        (context, flags) => command.run(context, { ...input, flags }),
       );
     },
   };

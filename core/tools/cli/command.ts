@@ -109,6 +109,8 @@ interface Command<T extends FlagRows = FlagRows> {
       readonly args: readonly string[];
       /** The words after the command's name, for commands where flag order matters. */
       readonly argv?: readonly string[];
+      /** How many of the arguments follow `--`. */
+      readonly trailingCount?: number;
     },
   ) => Promise<number | void>;
 }
@@ -125,6 +127,8 @@ export interface AnyCommand extends Omit<Command, "run"> {
       readonly args: readonly string[];
       /** The words after the command's name, for commands where flag order matters. */
       readonly argv?: readonly string[];
+      /** How many of the arguments follow `--`. */
+      readonly trailingCount?: number;
     },
   ) => Promise<number | void>;
 }

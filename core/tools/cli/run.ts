@@ -275,7 +275,7 @@ async function runCommand(
     await out.flush();
     return ExitCode.DONE;
   }
-  const { flags, args } = parsed;
+  const { flags } = parsed;
   out.controls = controlsOf(entry.name, flags.output);
   out.formulas = new FormulaGuard(note);
   let isIncomplete = false;
@@ -337,7 +337,7 @@ async function runCommand(
     scriptPath: world.scriptPath,
   };
   try {
-    const code = await command.run(context, { flags, args, argv }) ??
+    const code = await command.run(context, { ...parsed, argv }) ??
       ExitCode.DONE;
     if (flags["dry-run"] && !hasNotedDryRun && !entry.name.endsWith(".sh")) {
       note(`${DRY_RUN} nothing was changed`);

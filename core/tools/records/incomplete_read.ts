@@ -44,16 +44,26 @@ export function incompleteRead(
     ...offline.map(({ topic, partition }) =>
       `${topic}:${partition} (no leader)`
     ),
-    ...missing.map(({ topic, partition, from, to, reason }) =>
-      `${topic}:${partition} ${
-        to - from === 1 ? `offset ${from}` : `offsets ${from} to ${to - 1}`
-      } (${reason.replace(/\.$/, "")})`
+    ...missing.map((range) =>
+      `${rangeText(range)} (${range.reason.replace(/\.$/, "")})`
     ),
   ];
   return new ExitError(
     missing.length === 0 ? ExitCode.FAILED : exitCodeOfMissing(missing[0]),
     `the result is incomplete: could not read ${parts.join(", ")}`,
   );
+}
+
+/** Such as `orders:0 offsets 3 to 9`; `to` is exclusive. */
+export function rangeText(
+  { topic, partition, from, to }: TopicPartition & {
+    readonly from: number;
+    readonly to: number;
+  },
+): string {
+  return `${topic}:${partition} ${
+    to - from === 1 ? `offset ${from}` : `offsets ${from} to ${to - 1}`
+  }`;
 }
 
 /** @throws {ExitError} If anything is missing. */

@@ -1,4 +1,4 @@
-// What `kq run`, its test cluster and `kq queue work` need beyond a Host: other programs and a temporary directory.
+// What `kq run`, its test cluster and the commands that run jobs need beyond a Host: other programs and a temporary directory.
 
 import { restoreCallerEnv } from "./caller_env.ts";
 import type { ChildProcess, Job, JobStarter } from "../host.ts";

@@ -57,6 +57,11 @@ export class ParquetEncoder {
     );
   }
 
+  /** The estimated memory of the rows that are not encoded yet. */
+  get heldBytes(): number {
+    return this.#memoryBytes;
+  }
+
   /** @returns The next bytes of the file if a row group is complete. They are valid until the next call. */
   add(row: Row): Uint8Array | null {
     for (let index = 0; index < this.#values.length; index++) {

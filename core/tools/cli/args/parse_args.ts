@@ -16,6 +16,8 @@ import { UsageError } from "../usage_error.ts";
 export interface ParsedArgs<T extends FlagRows> {
   readonly flags: FlagValues<T>;
   readonly args: readonly string[];
+  /** How many of the arguments follow `--`; omitted without it. */
+  readonly trailingCount?: number;
 }
 
 /** A flag that the command does not have. `flagHint` completes the message. */
@@ -38,7 +40,11 @@ export function parseArgs<T extends FlagRows>(
   flagRows: T,
   argumentRows: readonly ArgumentRow[],
 ): ParsedArgs<T> {
-  const { given, named, args: bare } = collect(argv, flagRows, argumentRows);
+  const { given, named, args: bare, ...trailing } = collect(
+    argv,
+    flagRows,
+    argumentRows,
+  );
   const args = inOrder(bare, named, argumentRows);
   checkArguments(args, argumentRows);
   const flags: { [name: string]: unknown } = {};
@@ -47,7 +53,7 @@ export function parseArgs<T extends FlagRows>(
     if (row.many) flags[name] = values ?? [];
     else flags[name] = values?.[0] ?? row.default ?? absent(row);
   }
-  return { flags: flags as FlagValues<T>, args };
+  return { flags: flags as FlagValues<T>, args, ...trailing };
 }
 
 function absent(row: FlagRow): false | undefined {
@@ -59,6 +65,7 @@ interface Collected {
   /** Positional arguments that were given by their equivalent flag. */
   readonly named: Map<ArgumentRow, string[]>;
   readonly args: string[];
+  readonly trailingCount?: number;
 }
 
 function collect(
@@ -73,7 +80,7 @@ function collect(
   for (let arg = queue.shift(); arg !== undefined; arg = queue.shift()) {
     if (arg === "--") {
       args.push(...queue);
-      break;
+      return { given, named, args, trailingCount: queue.length };
     }
     if (!isFlag(arg)) {
       args.push(arg);

@@ -1,0 +1,94 @@
+// Records that are formatted in memory as one document: a file of an export, or a command's input.
+// The memory is reused, so that it does not depend on when garbage is collected.
+
+import { KIB } from "../../core/platform/base/units.ts";
+import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import { PrintBuffer } from "../../core/tools/cli/print_buffer.ts";
+import type { PrinterOutput, RecordPrinter } from "./_record_printer.ts";
+
+const PAGE_BYTES = 32 * KIB;
+
+/** Creates batches of one format, and keeps the memory of those that are gone. */
+export class Batches {
+  readonly sparePages: Uint8Array[] = [];
+  readonly spareDocuments: PrintBuffer[] = [];
+
+  constructor(readonly printerFor: (out: PrinterOutput) => RecordPrinter) {}
+
+  create(): Batch {
+    return new Batch(this);
+  }
+}
+
+export class Batch implements PrinterOutput {
+  readonly isTerminal = false;
+  /** The bytes after the last full page. */
+  readonly buffer: PrintBuffer = new PrintBuffer();
+  recordCount = 0;
+  readonly #owner: Batches;
+  readonly #printer: RecordPrinter;
+  readonly #pages: Uint8Array[] = [];
+
+  constructor(owner: Batches) {
+    this.#owner = owner;
+    this.#printer = owner.printerFor(this);
+  }
+
+  /** The bytes so far. Parquet adds them a row group at a time. */
+  get sizeBytes(): number {
+    return this.#pages.length * PAGE_BYTES + this.buffer.sizeBytes;
+  }
+
+  get memoryBytes(): number {
+    return this.sizeBytes + (this.#printer.heldBytes?.() ?? 0);
+  }
+
+  /** As `RecordPrinter.print`. */
+  add(record: PrintedRecord): Promise<void> | void {
+    this.recordCount++;
+    return this.#printer.print(record);
+  }
+
+  /** Completes the document, and ends this batch. The bytes are valid until `use` has settled. */
+  async deliver<T>(use: (bytes: Uint8Array) => Promise<T>): Promise<T> {
+    await this.#printer.end();
+    const { sparePages, spareDocuments } = this.#owner;
+    const document = spareDocuments.pop() ?? new PrintBuffer();
+    const bytes = document.reserve(this.sizeBytes).subarray(0, this.sizeBytes);
+    let at = 0;
+    for (const page of this.#pages.splice(0)) {
+      bytes.set(page, at);
+      at += PAGE_BYTES;
+      sparePages.push(page);
+    }
+    bytes.set(this.buffer.take(), at);
+    try {
+      return await use(bytes);
+    } finally {
+      spareDocuments.push(document);
+    }
+  }
+
+  sendIfFull(): undefined {
+    const { buffer } = this;
+    if (buffer.sizeBytes < PAGE_BYTES) return;
+    const bytes = buffer.reserve(0);
+    let at = 0;
+    for (; at + PAGE_BYTES <= buffer.sizeBytes; at += PAGE_BYTES) {
+      const page = this.#owner.sparePages.pop() ?? new Uint8Array(PAGE_BYTES);
+      page.set(bytes.subarray(at, at + PAGE_BYTES));
+      this.#pages.push(page);
+    }
+    bytes.copyWithin(0, at, buffer.sizeBytes);
+    buffer.sizeBytes -= at;
+  }
+
+  text(text: string): Promise<void> {
+    this.buffer.text(text);
+    return Promise.resolve(this.sendIfFull());
+  }
+
+  line(text: string): Promise<void> {
+    return this.text(`${text}\n`);
+  }
+}

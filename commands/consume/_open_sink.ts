@@ -1,0 +1,63 @@
+// Creates the sink that the command line of `consume --group` names.
+
+import type { GroupConsumer } from "../../core/client/group_consumer.ts";
+import { DAY_MS } from "../../core/platform/base/units.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { Batches } from "./_batch.ts";
+import type { GroupSink } from "./_group_sink.ts";
+import { MemberCalls } from "./_member_calls.ts";
+import { outputSink } from "./_output_sink.ts";
+import type { ReadJob } from "./_read_job.ts";
+import type { PrinterOutput } from "./_record_printer.ts";
+
+const SETTINGS = [
+  ["max.poll.records", 6000],
+  // A slow command or store keeps the membership. Heartbeats still show whether the process lives.
+  ["max.poll.interval.ms", 20 * DAY_MS],
+] as const;
+
+/** Prepares the consumer's settings for files or a command. */
+export function tuneForSink(config: Map<string, string>): void {
+  for (const [key, value] of SETTINGS) {
+    if (!config.has(key)) config.set(key, `${value}`);
+  }
+  // A cooperative member reads during a rebalance, when it cannot commit.
+  config.delete("partition.assignment.strategy");
+}
+
+export async function openSink(
+  context: CommandContext,
+  consumer: GroupConsumer,
+  job: ReadJob,
+): Promise<GroupSink> {
+  const { destination, flags } = job;
+  if (destination === null) return outputSink(context, consumer, job);
+  let { printerFor } = job;
+  if (flags.output === "parquet") {
+    const { parquetFilePrinter } = await import("./_parquet_printer.ts");
+    printerFor = (out: PrinterOutput) => parquetFilePrinter(out, flags);
+  }
+  const batches = new Batches(printerFor);
+  const calls = new MemberCalls(context, consumer, job);
+  if (destination.name !== "--output-dir") {
+    const { CommandSink } = await import("./_command_sink.ts");
+    return new CommandSink(context, calls, batches, destination);
+  }
+  const { host, process } = context, { location } = destination;
+  if (host.disk.stat(location)?.isDirectory === false) {
+    throw new UsageError(`--output-dir: ${location} is a file; name a folder`);
+  }
+  const { FileSink } = await import("./_file_sink.ts");
+  const { openObjectStore } = await import(
+    "../../core/platform/objects/open_store.ts"
+  );
+  const store = await openObjectStore(location, {
+    host,
+    env: (name) => process.env(name),
+  });
+  return new FileSink(context, calls, batches, store, {
+    ...destination,
+    format: flags.output,
+  });
+}
