@@ -9,6 +9,7 @@
 import { debianTool } from "../harness/install/install.ts";
 import {
   IS_QUICK,
+  KCAT_READ_FLAGS,
   shellBench,
   TURNS,
   writeOrders,
@@ -21,9 +22,7 @@ const SELECTED = new RegExp(
 );
 
 const kcat = `${await debianTool("kcat")} -q -b $KQ_BOOTSTRAP_SERVER`;
-// Without these settings, kcat mostly waits.
-const read =
-  `${kcat} -C -t read -e -X fetch.wait.max.ms=10 -X queued.min.messages=2000000 -X queued.max.messages.kbytes=1000000`;
+const read = `${kcat} -C -t read -e ${KCAT_READ_FLAGS}`;
 const write = `${kcat} -P -t written -X enable.idempotence=true`;
 const consume = "$KQ consume read --until-end", produce = "$KQ produce written";
 const server = "--bootstrap-server $KQ_BOOTSTRAP_SERVER";

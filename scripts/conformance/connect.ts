@@ -1,16 +1,15 @@
 // See scripts/conformance/connect.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { dirname } from "node:path/posix";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { eventually } from "../../core/testing/wait_until.ts";
 import { freePort, startKq } from "../harness/brokers/single_broker.ts";
-import { condaTool } from "../harness/install/install.ts";
 import {
   connectClassPath,
   SMALL_JVM,
   toolArgs,
 } from "../harness/java/apache_kafka.ts";
+import { type Postgres, startPostgres } from "../harness/postgres.ts";
 import { ManagedProcess } from "../harness/process.ts";
 import { writeProperties } from "../harness/properties.ts";
 
@@ -19,23 +18,14 @@ const WAIT = { timeoutMs: 300_000, intervalMs: 500 };
 
 const classPath = await connectClassPath() ??
   cannotRun("it needs Java, and Maven to fetch Kafka Connect");
-const postgresBin = await condaTool("postgres", "postgresql=18.6")
-  .then(dirname, (error: Error) => cannotRun(error.message));
 const work = await Deno.makeTempDir({ prefix: "kq-connect-" });
 const [kqPort, postgresPort, restPort] = [freePort(), freePort(), freePort()];
 const processes: ManagedProcess[] = [];
-let rowCount = 0;
+let postgres: Postgres, rowCount = 0;
 
 function cannotRun(reason: string): never {
   console.log(`FAIL cannot run: ${reason}\n0 passed, 1 failed, 0 skipped`);
   Deno.exit(1);
-}
-
-async function output([program, ...args]: readonly string[]): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(program, { args })
-    .output();
-  if (!success) throw new Error(new TextDecoder().decode(stderr));
-  return new TextDecoder().decode(stdout).trim();
 }
 
 function start(name: string, command: readonly string[]): ManagedProcess {
@@ -48,43 +38,6 @@ async function startBroker(): Promise<ManagedProcess> {
   const settings = { "group.initial.rebalance.delay.ms": "0" };
   processes.push((await startKq({ work, port: kqPort, settings })).process);
   return processes.at(-1)!;
-}
-
-function sql(text: string): Promise<string> {
-  const url = `postgresql://shop@127.0.0.1:${postgresPort}/postgres`;
-  return output([`${postgresBin}/psql`, url, "-c", text]);
-}
-
-async function startPostgres(): Promise<void> {
-  const data = `${work}/postgres`;
-  await Deno.mkdir(data);
-  // PostgreSQL does not run as root, and a real other user cannot read root's cache.
-  const asUser = Deno.uid() === 0 ? ["unshare", "--map-user=65534"] : [];
-  await output([
-    ...asUser,
-    `${postgresBin}/initdb`,
-    "-D",
-    data,
-    "-U",
-    "shop",
-    "-A",
-    "trust",
-    "--no-sync",
-  ]);
-  const settings = [
-    "listen_addresses=127.0.0.1",
-    `port=${postgresPort}`,
-    "unix_socket_directories=",
-    "wal_level=logical",
-  ];
-  start("postgres", [
-    ...asUser,
-    `${postgresBin}/postgres`,
-    "-D",
-    data,
-    ...settings.flatMap((each) => ["-c", each]),
-  ]);
-  await eventually(() => sql("CREATE TABLE orders (id int PRIMARY KEY)"), WAIT);
 }
 
 function startWorker(): ManagedProcess {
@@ -140,7 +93,9 @@ async function createConnector(): Promise<void> {
 async function insertRows(): Promise<void> {
   const first = rowCount + 1;
   rowCount += ROWS_PER_STEP;
-  await sql(`INSERT INTO orders SELECT generate_series(${first}, ${rowCount})`);
+  await postgres.sql(
+    `INSERT INTO orders SELECT generate_series(${first}, ${rowCount})`,
+  );
 }
 
 async function expectEachRowOnce(): Promise<void> {
@@ -162,7 +117,9 @@ async function expectEachRowOnce(): Promise<void> {
 let [broker, worker]: ManagedProcess[] = [];
 const steps: Record<string, () => Promise<void>> = {
   "the snapshot arrives": async () => {
-    await startPostgres();
+    postgres = await startPostgres(work, postgresPort);
+    processes.push(postgres.process);
+    await postgres.sql("CREATE TABLE orders (id int PRIMARY KEY)");
     await insertRows();
     broker = await startBroker();
     worker = startWorker();

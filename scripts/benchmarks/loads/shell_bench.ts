@@ -8,6 +8,9 @@ import { ROUNDS } from "../report/table.ts";
 /** Small loads that only show that a benchmark works. */
 export const IS_QUICK: boolean = Deno.env.get("KQ_BENCH_QUICK") === "1";
 export const TURNS: number = IS_QUICK ? 1 : ROUNDS;
+/** Without these settings, a consuming kcat mostly waits. */
+export const KCAT_READ_FLAGS =
+  "-X fetch.wait.max.ms=10 -X queued.min.messages=2000000 -X queued.max.messages.kbytes=1000000";
 
 export interface ShellBench extends AsyncDisposable {
   readonly work: string;

@@ -192,6 +192,12 @@ export const kills: readonly Check[] = [
     needs: ["micromamba"],
   },
   {
+    name: "kills of an export to a folder and to MinIO",
+    short: [`${RUN} scripts/kills/export_kills.ts --seed $SEED --kills 6`, 15],
+    long: [`${RUN} scripts/kills/export_kills.ts --seed $SEED`, 60],
+    needs: ["micromamba"],
+  },
+  {
     name: "five nodes lose one for good",
     short: [
       `${RUN} scripts/kills/self_repair_kills.ts --seed $SEED --partitions 5 --seconds 3`,

@@ -1,12 +1,12 @@
 // Runs the Python programs of this folder, with the pinned DuckDB.
 
-import { pythonWith } from "../../harness/install/install.ts";
+import { duckdbPython } from "../../harness/install/duckdb.ts";
 
 export async function spawnWithDuckdb(
   program: string,
   args: readonly string[] = [],
 ): Promise<Deno.ChildProcess> {
-  const python = await pythonWith("duckdb-2.0.1", ["duckdb==2.0.1"]);
+  const python = await duckdbPython();
   return new Deno.Command(python, {
     args: [`${import.meta.dirname}/${program}`, ...args],
     stdin: "piped",

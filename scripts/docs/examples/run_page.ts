@@ -54,11 +54,18 @@ export async function runPage(
   path: string,
   scene: (shell: Shell) => Promise<unknown> = (shell) => setUp(path, shell),
 ): Promise<PageResult> {
-  const result: PageResult = { differing: new Map(), failures: [] };
   const steps = stepsToRun(path);
-  if (steps.length === 0) return result;
+  if (steps.length === 0) return { differing: new Map(), failures: [] };
   await using shell = new Shell();
   await scene(shell);
+  return await runSteps(steps, shell);
+}
+
+export async function runSteps(
+  steps: readonly Step[],
+  shell: Shell,
+): Promise<PageResult> {
+  const result: PageResult = { differing: new Map(), failures: [] };
   for (const [index, step] of steps.entries()) {
     const { command, shown } = step;
     const file = /^cat ([\w./-]+)$/.exec(command)?.[1];

@@ -1,0 +1,3 @@
+// What the examples of docs/start/load-and-export.md assume.
+
+export { scene } from "./consume.ts";

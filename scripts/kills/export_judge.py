@@ -1,0 +1,28 @@
+"""Reads an export with DuckDB, and fails unless it has each id from 0 to COUNT - 1 once.
+
+usage: export_judge.py FOLDER FORMAT COUNT
+"""
+
+import sys
+
+import duckdb
+
+folder, extension, count = sys.argv[1], sys.argv[2], int(sys.argv[3])
+reader, value = {
+    "parquet": ("read_parquet", "decode(value)"),
+    "ndjson": ("read_ndjson", "value"),
+    "csv": ("read_csv", "value"),
+}[extension]
+duckdb.sql(f"""
+    create table records as
+    select "partition", "offset", ({value}::json->>'id')::bigint as id, filename
+    from {reader}('{folder}/*', filename = true)""")
+found = duckdb.sql("""
+    select count(*), count(distinct id), count(distinct ("partition", "offset")), min(id), max(id)
+    from records""").fetchone()
+assert found == (count, count, count, 0, count - 1), f"rows, ids, offsets, first id, last id: {found}"
+files = duckdb.sql("""
+    select filename, min("partition"), min("offset"), max("offset") from records group by filename""").fetchall()
+for name, partition, first, last in files:
+    assert name.endswith(f"-{partition}-{first:012}-{last:012}.{extension}"), f"{name} holds {first} to {last}"
+print(f"DuckDB finds each of {count} records once, in {len(files)} {extension} files")
