@@ -1001,7 +1001,7 @@ test(
     await a.kq(CREATE);
     await b.kq(RESTORE);
     deepEqual(await alice(b), before);
-    await b.kq(`${RESTORE} --overwrite --yes`);
+    await b.kq(`${RESTORE} --overwrite --force`);
     deepEqual(await alice(b), await alice(a));
   },
   { a: ACLS, b: ACLS },
