@@ -4,8 +4,8 @@
 //   append ─► its segment, unsynced
 //          └► the open round ─► one synced write ─► the acknowledgements of that round
 //
-// One round is written at a time, and the next collects entries meanwhile. Two files take turns.
-// When one has had its turn, it is recycled:
+// Up to two rounds are written at a time, and the next collects entries meanwhile. They become
+// durable in order. Two files take turns. When one has had its turn, it is recycled:
 //
 //   its logs are flushed ─► a round says so, durably ─► it is erased, or grows ─► it is the spare
 //
@@ -87,17 +87,20 @@ export class Journal {
   #logs = new Set<JournaledLog>();
   #turnStartMs = 0;
   #isTurnOver = false;
-  /** The round that takes entries, its buffer, and the buffer of the round before it. */
+  /** The round that takes entries, and its buffer. */
   #round: Round | null = null;
   #buffer: RoundBuffer;
-  #otherBuffer: RoundBuffer;
+  #freeBuffers: RoundBuffer[] = [];
   #sequence = 0;
+  #lastDurable = 0;
   #firstLive = 1;
   /** No replay applies a round before this one. */
   #durableFirstLive = 1;
   /** The round of the newest entry that voids others. */
   #lastLimit: Round | null = null;
-  #writing: Promise<void> | null = null;
+  #writeCount = 0;
+  /** Resolves once the writes in flight have ended. */
+  #written = RESOLVED;
   /** The creation of the files, or the recycling of one. It never rejects. */
   #preparing: Promise<void> | null = null;
   #createsFromMs = -Infinity;
@@ -107,7 +110,6 @@ export class Journal {
   constructor(options: JournalOptions) {
     this.#options = options;
     this.#buffer = this.#newBuffer();
-    this.#otherBuffer = this.#newBuffer();
   }
 
   /**
@@ -180,8 +182,9 @@ export class Journal {
 
   /** Removes the files. All logs must be flushed. @throws {HostError} */
   async close(): Promise<void> {
-    if (this.#round !== null) this.#hurry(this.#round);
-    await this.#writing;
+    if (this.#round !== null) {
+      await this.whenDurable(this.#round)?.catch(ignore);
+    }
     await this.abandon();
     this.#options.state.assertOnline();
     const { host, path } = this.#options;
@@ -200,7 +203,7 @@ export class Journal {
       ),
     );
     this.#round = null;
-    if (this.#writing !== null) await this.#writing;
+    if (this.#writeCount > 0) await this.#written;
     if (this.#preparing !== null) await this.#preparing;
     for (const file of this.#files.splice(0)) file.close();
   }
@@ -262,36 +265,47 @@ export class Journal {
   #hurry(round: Round): void {
     if (round.isDue) return;
     round.isDue = true;
-    this.#writing ??= RESOLVED.then(this.#writeRounds);
+    void RESOLVED.then(this.#maybeWrite);
   }
 
-  readonly #writeRounds = async (): Promise<void> => {
+  readonly #maybeWrite = (): void => {
+    const round = this.#round;
+    if (!round?.isDue || this.#writeCount >= this.#files[0].writesMax) return;
+    this.#round = null;
+    this.#written = this.#write(round, this.#written);
+  };
+
+  /** @param earlier The end of the previous round's write. @returns It never rejects. */
+  async #write(round: Round, earlier: Promise<void>): Promise<void> {
     const { state, onWrite } = this.#options;
-    while (this.#round?.isDue) {
-      const round = this.#round, buffer = this.#buffer;
-      this.#round = null;
-      this.#buffer = this.#otherBuffer;
-      this.#otherBuffer = buffer;
-      const firstLive = this.#firstLive;
-      try {
-        state.assertOnline();
-        const written = this.#files[0].append(
-          buffer.seal(this.#salt, round.sequence, firstLive),
-        );
-        onWrite(written);
-        await written;
-        state.assertOnline();
-      } catch (error) {
-        round.outcome.reject(state.toStorageError(error));
-        void this.abandon();
-        break;
-      }
+    const { sequence } = round;
+    const buffer = this.#buffer, firstLive = this.#firstLive;
+    const lastDurable = this.#lastDurable;
+    this.#buffer = this.#freeBuffers.pop() ?? this.#newBuffer();
+    this.#writeCount++;
+    try {
+      state.assertOnline();
+      const written = this.#files[0].append(
+        buffer.seal(this.#salt, { sequence, firstLive, lastDurable }),
+      );
+      onWrite(written);
+      await written;
+      await earlier;
+      state.assertOnline();
+      assert(this.#lastDurable === sequence - 1, "Rounds are durable in order");
+      this.#lastDurable = sequence;
       this.#durableFirstLive = firstLive;
       round.isDurable = true;
       round.outcome.resolve();
+    } catch (error) {
+      round.outcome.reject(state.toStorageError(error));
+      await earlier;
+      void this.abandon();
     }
-    this.#writing = null;
-  };
+    this.#freeBuffers.push(buffer);
+    this.#writeCount--;
+    this.#maybeWrite();
+  }
 
   /** A turn starts between two rounds, and only if the other file is recycled. */
   #maybeStartTurn(): void {
@@ -349,7 +363,7 @@ export class Journal {
       } else if (this.#round === null) {
         // Frees the memory of the largest rounds.
         this.#buffer = this.#newBuffer();
-        this.#otherBuffer = this.#newBuffer();
+        this.#freeBuffers = [];
       }
     });
   }

@@ -71,6 +71,11 @@ export class JournalFile {
     }
   }
 
+  /** How many writes may be in flight. Of two syncs of one file, only one might report a failure. */
+  get writesMax(): number {
+    return this.#direct === null ? 1 : 2;
+  }
+
   /** Durably writes a round. `position` advances at once. @throws {HostError} Never of a transient kind. */
   append(blocks: Uint8Array): Promise<void> {
     const { position } = this;

@@ -2,7 +2,7 @@
 //
 //   file    = header { round | stale bytes }       each starts at a multiple of 4,096 bytes
 //   header  = "KQJL" version:uint32 salt:8 crc:uint32
-//   round   = salt:8 crc:uint32 size:uint32 sequence:int64 firstLive:int64 { entry }
+//   round   = salt:8 crc:uint32 size:uint32 sequence:int64 firstLive:int64 lastDurable:int64 { entry }
 //   entry   = kind:uint8 labelSize:uint16 baseOffset:int64 position:uint32 size:uint32 label batches
 //   label   = topic "-" partition [ " " topicId ]
 //
@@ -24,7 +24,7 @@ export const JOURNAL_VERSION = 1;
 /** Direct I/O needs this alignment, and a write never touches the sectors of an earlier round. */
 export const BLOCK_BYTES = 4096;
 export const SALT_BYTES = 8;
-export const ROUND_HEADER_BYTES = 32;
+export const ROUND_HEADER_BYTES = 40;
 
 const MAGIC = 0x4b514a4c;
 const HEADER_CRC_AT = 16;
@@ -60,6 +60,8 @@ export interface RoundHeader {
   readonly sequence: number;
   /** The entries of the rounds before this sequence are synced in their segments. */
   readonly firstLive: number;
+  /** The rounds up to this sequence were durable before this one was written. */
+  readonly lastDurable: number;
 }
 
 export interface JournalHeader {
@@ -135,7 +137,7 @@ export class RoundBuffer {
   }
 
   /** Ends the round. @returns Its blocks, which the next `add` overwrites. */
-  seal(salt: Uint8Array, sequence: number, firstLive: number): Uint8Array {
+  seal(salt: Uint8Array, header: Omit<RoundHeader, "sizeBytes">): Uint8Array {
     const { sizeBytes } = this;
     this.#reserve(sizeBytes);
     const blocks = this.#bytes.subarray(0, paddedBytes(sizeBytes));
@@ -143,8 +145,9 @@ export class RoundBuffer {
     blocks.fill(0, sizeBytes);
     blocks.set(salt);
     this.#view.setUint32(ROUND_SIZE_AT, sizeBytes);
-    setInt64(this.#view, 16, sequence);
-    setInt64(this.#view, 24, firstLive);
+    setInt64(this.#view, 16, header.sequence);
+    setInt64(this.#view, 24, header.firstLive);
+    setInt64(this.#view, 32, header.lastDurable);
     const crc = crc32c(blocks, 0, ROUND_SIZE_AT, sizeBytes);
     this.#view.setUint32(ROUND_CRC_AT, crc);
     this.sizeBytes = ROUND_HEADER_BYTES;
@@ -177,6 +180,7 @@ export function decodeRoundHeader(
     sizeBytes,
     sequence: getInt64(view, 16),
     firstLive: getInt64(view, 24),
+    lastDurable: getInt64(view, 32),
   };
 }
 

@@ -8,7 +8,7 @@ import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 export const LARGE_BYTES = 64 * KIB;
 export const FIRST_FILE_BYTES = 128 * KIB;
 export const FILE_BYTES_MAX = 128 * MIB;
-/** Limits the memory of each of the two buffers. */
+/** Limits the memory of each of the three buffers. */
 const ROUND_BYTES_MAX = 8 * MIB;
 /** What nothing waits for is synced after this time, or once a round has this size. */
 export const DEFERRED_MS = 750;

@@ -32,8 +32,11 @@ class Scene {
   readonly #config;
   dirs!: LogDirs;
 
-  constructor(config: Record<string, string | number> = {}) {
-    this.sim = simHost(1, { disk: { syncDelayMs: SYNC_MS } });
+  constructor(
+    config: Record<string, string | number> = {},
+    hasDirectIo = true,
+  ) {
+    this.sim = simHost(1, { disk: { syncDelayMs: SYNC_MS, hasDirectIo } });
     this.#config = testTopicConfig(config);
   }
 
@@ -299,6 +302,38 @@ for (const [which, isCorrupt] of [[0, true], [1, false]] as const) {
     });
   });
 }
+
+/** Appends to the logs 0 and 1 in two rounds, of which the second is written sooner. @returns When each was acknowledged. */
+async function overlapRounds(scene: Scene): Promise<number[]> {
+  const first = scene.durationOf(() => scene.append(0, "second"));
+  return await Promise.all([
+    first,
+    scene.durationOf(async () => {
+      await scene.wait(1);
+      scene.sim.disk.syncDelayMs = 2;
+      await scene.append(1, "second");
+    }),
+  ]);
+}
+
+for (const [hasDirectIo, secondMs] of [[true, 10], [false, 12]] as const) {
+  Deno.test(`rounds are acknowledged in order, and overlap only with direct I/O (${hasDirectIo})`, async () => {
+    const scene = new Scene({}, hasDirectIo);
+    await scene.cutAfter(async () => {
+      deepEqual(await overlapRounds(scene), [SYNC_MS, secondMs]);
+    });
+  });
+}
+
+Deno.test("an invalid round that overlapped the last one is a torn write", async () => {
+  const scene = new Scene({}, true);
+  await scene.cutAfter(() => overlapRounds(scene));
+  scene.sim.disk.flipBit(FILES[0], BLOCK_BYTES + 100);
+  await scene.run(() => {
+    deepEqual([scene.values(0), scene.values(1)], [["first"], ["first"]]);
+    ok(!scene.dirs.directories[0].hadCorruptJournal);
+  });
+});
 
 Deno.test("a replay does not trust a recovery point that is ahead of the log", async () => {
   const scene = new Scene();

@@ -5,7 +5,7 @@ import { type Entry, EntryKind, type RoundHeader } from "./journal_format.ts";
 export interface LiveRounds<R> {
   /** Oldest first. */
   readonly rounds: readonly R[];
-  /** False if a round is missing before the newest. Only one write is in flight, so that is no torn write. */
+  /** False if a round is missing that had been durable. */
   readonly isComplete: boolean;
 }
 
@@ -16,11 +16,14 @@ export function liveRounds<R extends RoundHeader>(
   const sorted = intact.toSorted((a, b) => a.sequence - b.sequence);
   const newest = sorted.at(-1);
   if (newest === undefined) return { rounds: [], isComplete: true };
-  const rounds = sorted.filter(({ sequence }) => sequence >= newest.firstLive);
-  return {
-    rounds,
-    isComplete: rounds.length === newest.sequence - newest.firstLive + 1,
-  };
+  const live = sorted.filter(({ sequence }) => sequence >= newest.firstLive);
+  const gap = live.findIndex(({ sequence }, index) =>
+    sequence !== newest.firstLive + index
+  );
+  if (gap === -1) return { rounds: live, isComplete: true };
+  // After a torn write, no later round was acknowledged.
+  const isTorn = newest.firstLive + gap > newest.lastDurable;
+  return { rounds: isTorn ? live.slice(0, gap) : live, isComplete: isTorn };
 }
 
 /** An entry that voids earlier ones, with its number among the entries of the live rounds. */

@@ -32,6 +32,8 @@ export interface SimDiskOptions {
   readonly lateChance?: number;
   /** See `WindowsRules`. */
   readonly hasWindowsRules?: boolean;
+  /** If omitted, a host with an even seed has it. */
+  readonly hasDirectIo?: boolean;
 }
 
 interface DiskContext {
@@ -54,6 +56,7 @@ export class SimDisk {
   /** `null` if the disk has no writer threads. */
   readonly writers: SimWriters | null;
   readonly windows: WindowsRules | null;
+  readonly hasDirectIo: boolean;
   capacityBytes: number;
   syncDelayMs: number | readonly [low: number, high: number];
   /** Changes with each power failure; `null` simulates a system without a boot id. */
@@ -76,6 +79,7 @@ export class SimDisk {
     this.windows = options.hasWindowsRules
       ? new WindowsRules(this.tree, context.random, () => loop.nowMs)
       : null;
+    this.hasDirectIo = options.hasDirectIo === true && this.windows === null;
     this.writers = threadRandom === undefined
       ? null
       : new SimWriters(loop, threadRandom);

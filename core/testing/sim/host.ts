@@ -80,7 +80,7 @@ export class SimHost {
         // A crash in a disk call ends the whole process.
         onCrash: () => this.#end("power"),
       },
-      options.disk,
+      { hasDirectIo: seed % 2 === 0, ...options.disk },
     );
     this.#socketPaths = chooseSocketPaths(
       new SimRandom(seed + 2).fork(),

@@ -3,6 +3,7 @@
 
 import { usesWorkers } from "../../platform/host/deno/worker.ts";
 import {
+  type DirectFile,
   type Disk,
   type File,
   type FileInfo,
@@ -30,6 +31,7 @@ export interface SimDevice {
   readonly usedBytes: number;
   readonly writers: SimWriters | null;
   readonly windows: WindowsRules | null;
+  readonly hasDirectIo: boolean;
   nowMs(): number;
   /** Counts a call, which may fail or crash the process; `breakOff` applies its partial effect. */
   enter(life: SimLife, call: DiskCall, breakOff?: () => void): void;
@@ -80,6 +82,28 @@ export class SimMount implements Disk {
       node,
       isWritable: mode !== "read",
     });
+  }
+
+  openDirect(path: string): DirectFile | null {
+    const node = this.#disk.tree.find(path);
+    if (!this.#disk.hasDirectIo || node?.kind !== "file") return null;
+    const isWritable = true;
+    const file = new SimFile(this.#disk, this.#life, {
+      path,
+      node,
+      isWritable,
+    });
+    return {
+      async write(source, position) {
+        file.writeAt(source, position);
+        await file.sync();
+      },
+      close: () => file.close(),
+    };
+  }
+
+  allocateAligned(sizeBytes: number): Uint8Array {
+    return new Uint8Array(sizeBytes);
   }
 
   stat(path: string): FileInfo | null {

@@ -101,10 +101,18 @@ class Story {
     expected.leaving.clear();
   }
 
-  async appendToAll(dirs: LogDirs, roundCount: number): Promise<void> {
+  /** @param before Delays an append by the index of its topic. */
+  async appendToAll(
+    dirs: LogDirs,
+    roundCount: number,
+    before?: (index: number) => Promise<void>,
+  ): Promise<void> {
     for (let round = 0; round < roundCount; round++) {
       const results = await Promise.allSettled(
-        TOPICS.map((topic) => this.append(dirs, topic)),
+        TOPICS.map(async (topic, index) => {
+          if (before !== undefined) await before(index);
+          await this.append(dirs, topic);
+        }),
       );
       for (const each of results) {
         if (each.status === "rejected") throw each.reason;
@@ -185,6 +193,9 @@ async function live(host: Host, story: Story): Promise<void> {
 
     story.step = "a full file";
     for (let i = 0; i < 30; i++) await story.append(dirs, "plain");
+
+    story.step = "overlapping rounds";
+    await story.appendToAll(dirs, 8, (index) => sleep(host.clock, index));
 
     story.step = "erasure";
     await sleep(host.clock, TURN_MS + 1000);

@@ -13,7 +13,7 @@ export const BACKLOG_RECORDS = 1000;
 const FIRST_COMMIT_MS = 5;
 const AT_LEAST_ONCE_MS = 30_000;
 /** With exactly_once_v2. A record that is repartitioned waits for two commits. */
-const TRANSACTION_MS = { direct: 100, repartitioned: 50, backlog: 1000 };
+const TRANSACTION_MS = { direct: 100, repartitioned: 50, backlog: 2000 };
 
 export interface CommitIntervals {
   readonly firstCommitMs: number;
