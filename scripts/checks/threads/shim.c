@@ -102,7 +102,10 @@ ssize_t pread(int file, void *bytes, size_t size, off_t position) {
 
 ssize_t pwrite(int file, const void *bytes, size_t size, off_t position) {
   maybe_pause();
-  return checked(syscall(SYS_pwrite64, file, bytes, maybe_shorten(size), position));
+  size = maybe_shorten(size);
+  // A direct write can end only at a block's end.
+  if (fcntl(file, F_GETFL) & O_DIRECT) size = (size + 4095) / 4096 * 4096;
+  return checked(syscall(SYS_pwrite64, file, bytes, size, position));
 }
 
 int accept4(int listener, struct sockaddr *address, socklen_t *size, int flags) {

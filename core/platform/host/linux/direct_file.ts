@@ -18,20 +18,24 @@ export function openDirect(path: string): DirectFile | null {
   let isOpen = true;
   return {
     async write(source, position) {
-      const count = isOpen
-        ? await system.pwriteOffLoop(
-          descriptor,
-          source as Uint8Array<ArrayBuffer>,
-          BigInt(source.length),
-          BigInt(position),
-        )
-        : -1;
-      if (count === source.length) return;
-      // The other thread has the errno.
-      throw new HostError(
-        "io",
-        `Cannot write "${path}": the file system has rejected a synced write; see the kernel's log`,
-      );
+      for (let at = 0; at < source.length;) {
+        const count = isOpen
+          ? await system.pwriteOffLoop(
+            descriptor,
+            source.subarray(at) as Uint8Array<ArrayBuffer>,
+            BigInt(source.length - at),
+            BigInt(position + at),
+          )
+          : -1;
+        // The other thread has the errno.
+        if (count <= 0) {
+          throw new HostError(
+            "io",
+            `Cannot write "${path}": the file system has rejected a synced write; see the kernel's log`,
+          );
+        }
+        at += count;
+      }
     },
     close() {
       if (isOpen) system.close(descriptor);
