@@ -32,7 +32,23 @@ Classifier: Operating System :: Microsoft :: Windows
 Classifier: Operating System :: POSIX
 Requires-Python: >=3.10
 Requires-Dist: deno==${Deno.version.deno}
-${REPOSITORY_URL && `Project-URL: Source, ${REPOSITORY_URL}\n`}`;
+${REPOSITORY_URL && `Project-URL: Source, ${REPOSITORY_URL}\n`}\
+Description-Content-Type: text/markdown
+
+kq is a ${SUMMARY}. This package installs the command \`kq\`, and needs no JVM or container.
+With pytest, the fixture \`kq_broker\` gives each test a new broker:
+
+\`\`\`python
+from confluent_kafka import Producer
+
+def test_an_order_is_sent(kq_broker):
+    producer = Producer(kq_broker.config)
+    producer.produce("orders", b"two apples")
+    assert producer.flush(30) == 0
+\`\`\`
+
+Run \`kq help\` for the commands.
+`;
 
 /** `uvx PACKAGE` runs the command that has the package's name. */
 const ENTRY_POINTS = `[console_scripts]
