@@ -140,6 +140,11 @@ export class LogFlusher {
     this.#recoveryPoint = Math.min(this.#recoveryPoint, endOffset);
     this.#syncedEndOffset = Math.min(this.#syncedEndOffset, endOffset);
     this.#cutDuringFlush = Math.min(this.#cutDuringFlush, endOffset);
+    this.namesRemoved();
+  }
+
+  /** Makes the next flush sync the folder. */
+  namesRemoved(): void {
     this.#hasRemovedNames = true;
   }
 

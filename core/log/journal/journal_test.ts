@@ -1,4 +1,11 @@
-import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import {
+  deepEqual,
+  equal,
+  match,
+  ok,
+  rejects,
+  throws,
+} from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { sleep } from "../../platform/host/host.ts";
@@ -242,6 +249,26 @@ Deno.test("a full disk does not stop the journal", async () => {
     disk.capacityBytes = Infinity;
   });
   await scene.run(() => equal(scene.log().logEndOffset, 41));
+});
+
+Deno.test("the segment of a failed roll does not come back in front of acknowledged records", async () => {
+  const scene = new Scene();
+  await scene.cutAfter(async () => {
+    const folder = scene.log().place.path;
+    scene.sim.disk.failNthCall(
+      1,
+      "noSpace",
+      ({ path }) => path.endsWith("1.timeindex"),
+    );
+    throws(() => scene.log().roll(), /no space/);
+    const synced: string[] = [];
+    scene.sim.disk.failRandomly(1, "io", ({ action, path }) => {
+      if (action === "syncDirectory") synced.push(path);
+      return false;
+    });
+    await scene.append(0, "second");
+    deepEqual(synced, [folder]);
+  });
 });
 
 Deno.test("a failed write of the journal is final", async () => {

@@ -105,6 +105,11 @@ export class LogDurability implements JournaledLog {
     }, this.#round);
   }
 
+  /** Leaves the next append to a flush. */
+  flushNext(): void {
+    this.#mustFlushNext = true;
+  }
+
   /** Only a flush makes the log durable up to this log end offset. */
   needsFlushTo(endOffset: number): void {
     this.#endOffset = this.#flushEndOffset = endOffset;

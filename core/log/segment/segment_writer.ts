@@ -24,6 +24,8 @@ interface WriterOptions {
   readonly onRoll: (baseOffset: number, isExpired: boolean) => void;
   /** Called when the new segment is the active one. */
   readonly afterRoll: () => void;
+  /** Called when the new segment's files are removed again. A power cut could bring them back, and end the log there. */
+  readonly afterFailedRoll: () => void;
 }
 
 /** Where, when and how batches are appended. */
@@ -44,6 +46,7 @@ export class SegmentWriter {
   readonly #beforeRoll: () => void;
   readonly #onRoll: WriterOptions["onRoll"];
   readonly #afterRoll: () => void;
+  readonly #afterFailedRoll: () => void;
 
   constructor(environment: LogEnvironment, options: WriterOptions) {
     this.#environment = environment;
@@ -53,6 +56,7 @@ export class SegmentWriter {
     this.#beforeRoll = options.beforeRoll;
     this.#onRoll = options.onRoll;
     this.#afterRoll = options.afterRoll;
+    this.#afterFailedRoll = options.afterFailedRoll;
   }
 
   /**
@@ -135,13 +139,15 @@ export class SegmentWriter {
     const { active } = this.#segments;
     if (active.baseOffset === baseOffset && active.sizeBytes === 0) return;
     this.#beforeRoll();
-    const next = this.create(baseOffset);
+    let next: Segment | undefined;
     try {
+      next = this.create(baseOffset);
       if (isExpired) finishIfPossible(active);
       else active.finish();
       this.#onRoll(baseOffset, isExpired);
     } catch (error) {
-      next.remove();
+      this.#afterFailedRoll();
+      next?.remove();
       throw error;
     }
     this.#segments.push(next);

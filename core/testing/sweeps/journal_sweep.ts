@@ -7,6 +7,7 @@ import { concatBytes, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Host, sleep } from "../../platform/host/host.ts";
 import { encodeBatch } from "../../platform/record/record_batch.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { LogDirectory } from "../../log/directories/log_directory.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { JOURNAL_FILES } from "../../log/journal/journal_format.ts";
 import { LARGE_BYTES, TURN_MS } from "../../log/journal/journal_rules.ts";
@@ -52,6 +53,8 @@ class Story {
     TOPICS.map((topic) => [topic, new Expected()]),
   ) as Record<Topic, Expected>;
   readonly reports: string[] = [];
+  /** The directory that failed while its log moved out. */
+  failedOrigin: string | null = null;
   #count = 0;
 
   open(host: Host): Promise<LogDirs> {
@@ -144,6 +147,7 @@ function create(dirs: LogDirs, topic: Topic): void {
 
 async function live(host: Host, story: Story): Promise<void> {
   const dirs = await story.open(host);
+  let origin: LogDirectory | undefined;
   try {
     story.step = "first appends";
     for (const topic of TOPICS) create(dirs, topic);
@@ -173,6 +177,7 @@ async function live(host: Host, story: Story): Promise<void> {
 
     story.step = "move";
     const from = logOf(dirs, "moved").directoryPath;
+    origin = dirs.directories.find(({ path }) => path === from);
     dirs.moves.move(
       { topic: "moved", partition: 0 },
       DIRECTORIES.find((path) => path !== from)!,
@@ -203,6 +208,7 @@ async function live(host: Host, story: Story): Promise<void> {
     story.step = "stop";
     await dirs.close();
   } finally {
+    if (origin?.state.isOnline === false) story.failedOrigin = origin.path;
     dirs.abandon();
   }
 }
@@ -236,6 +242,13 @@ function checkLog(log: PartitionLog | undefined, expected: Expected): void {
 }
 
 async function check(host: Host, story: Story): Promise<void> {
+  // A failed directory keeps its copy of a moved log. As in Kafka, the operator removes it.
+  const isTwice = DIRECTORIES.every((path) =>
+    host.disk.stat(`${path}/moved-0`)
+  );
+  if (isTwice && story.failedOrigin !== null) {
+    host.disk.removeTree(`${story.failedOrigin}/moved-0`);
+  }
   const dirs = await story.open(host);
   for (const topic of TOPICS) {
     const log = dirs.log(topic, 0);
