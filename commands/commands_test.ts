@@ -241,7 +241,7 @@ Deno.test("a record that cannot be sent exits with 1 and names its line", () =>
       ],
       [
         ["-i", "ndjson"],
-        '{"value":"a"}\n\n{"value":1}\n',
+        '{"value":"a"}\n\n{"value":{"base64":1}}\n',
         /line 3: value: expected a text/,
       ],
       [

@@ -2,6 +2,10 @@
 // or by what their bytes look like.
 
 import { decodeUtf8, encodeHex } from "../../core/platform/base/bytes.ts";
+import {
+  JAVA_NUMBERS,
+  type NumberType,
+} from "../../core/tools/cli/formats/java_numbers.ts";
 import type { Cell } from "../../core/tools/cli/formats/rows.ts";
 import { Reader } from "../../core/platform/wire/reader.ts";
 
@@ -31,6 +35,11 @@ export function storedValue(bytes: Uint8Array, kind: ValueKind): Cell {
 
 function read(bytes: Uint8Array, kind: ValueKind): Cell {
   const reader = new Reader(bytes);
+  if (
+    kind in JAVA_NUMBERS && JAVA_NUMBERS[kind as NumberType][0] !== bytes.length
+  ) {
+    return encodeHex(bytes);
+  }
   switch (kind) {
     case "text":
       return decodeUtf8(bytes);
