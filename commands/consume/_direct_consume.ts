@@ -6,6 +6,7 @@ import {
 } from "../../core/tools/cli/command.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
+import { UnpackMemory } from "../../core/platform/record/decompress.ts";
 import { startsOfLast } from "../../core/tools/records/last_records.ts";
 import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
 import {
@@ -58,6 +59,8 @@ export async function readDirectly(
   const consumer = createConsumer(context.host, config, {
     ...IN_PLACE,
     takesWholeBatches: true,
+    // A merge copies the records that it keeps.
+    unpackMemory: isByTime ? new UnpackMemory() : undefined,
   });
   const saying = <T>(use: () => Promise<T>) =>
     lookingUp(context, consumer.cluster, use);

@@ -3,7 +3,7 @@
 //
 // Each call gets a new process of the console. The table has that process's peak memory and the
 // call's CPU time in it and in the broker, as medians of KQ_BENCH_ROUNDS (3).
-// KQ_BENCH_PARTITIONS is the number of partitions.
+// KQ_BENCH_PARTITIONS is the number of partitions, and KQ_BENCH_ONLY a part of the topics' names.
 //
 // usage: scripts/bench search [KQ]
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_PARTITIONS=20 scripts/bench search
@@ -110,6 +110,7 @@ ending.defer(() => stopCleanly(broker));
 
 printHead("batches", "call", "peak MB", "CPU s", "broker's CPU s");
 for (const topic of TOPICS) {
+  if (!topic.name.includes(Deno.env.get("KQ_BENCH_ONLY") ?? "")) continue;
   await fill(topic);
   for (const [name, own] of Object.entries(CALLS)) {
     const flags = { ...own, "max-scanned": "1000000" };

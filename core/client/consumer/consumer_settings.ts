@@ -1,5 +1,6 @@
 // The consumer's settings, under Kafka's setting names.
 
+import type { UnpackMemory } from "../../platform/record/decompress.ts";
 import type { DecodeBatchOptions } from "../../platform/record/record_batch.ts";
 import {
   type ConsumerConfig,
@@ -32,6 +33,8 @@ export interface ConsumerSettings {
   readonly pollRecordsMax: number;
   /** Not configurable: a poll leaves no batch half taken, and also ends after a few MB of unpacked batches. It needs `RecordInPlace`. */
   readonly takesWholeBatches?: boolean;
+  /** Not configurable: each poll unpacks into this memory. It needs `isBulk` and `takesWholeBatches`. */
+  readonly unpackMemory?: UnpackMemory;
   readonly isolationLevel: IsolationLevel;
   readonly offsetReset: OffsetReset;
   /** Whether a position that retention has deleted moves to the log start offset, in spite of `offsetReset`. */
@@ -47,9 +50,11 @@ export interface ConsumerSettings {
 }
 
 /** For kq's own consumers. */
-export interface ConsumerOverrides
-  extends
-    Pick<ConsumerSettings, "readRecord" | "isBulk" | "takesWholeBatches"> {
+export interface ConsumerOverrides extends
+  Pick<
+    ConsumerSettings,
+    "readRecord" | "isBulk" | "takesWholeBatches" | "unpackMemory"
+  > {
   /** The library's defaults in place of Java's: no aborted records, and no skip after retention. */
   readonly hasLibraryDefaults?: boolean;
 }
@@ -100,8 +105,13 @@ export interface GroupSettings {
  */
 export function readConsumerSettings(
   texts: ConfigTexts,
-  { readRecord, isBulk = false, takesWholeBatches, hasLibraryDefaults = false }:
-    ConsumerOverrides = {},
+  {
+    readRecord,
+    isBulk = false,
+    takesWholeBatches,
+    unpackMemory,
+    hasLibraryDefaults = false,
+  }: ConsumerOverrides = {},
 ): ConsumerSettings {
   const values = readClientConfig(consumerConfig, texts);
   const client = clientSettings(values, {
@@ -121,6 +131,7 @@ export function readConsumerSettings(
     readRecord,
     isBulk,
     takesWholeBatches,
+    unpackMemory,
     growsFetches: choosesSizes,
     fetchMinBytes: values["fetch.min.bytes"],
     fetchMaxBytes: choosesSizes ? BULK_FETCH_BYTES : values["fetch.max.bytes"],

@@ -60,6 +60,7 @@ export interface FetchedDataOptions {
   readonly aborted: readonly AbortedTransaction[] | null;
   readonly checksCrcs: boolean;
   readonly readRecord?: DecodeBatchOptions["read"];
+  readonly unpack?: DecodeBatchOptions["unpack"];
   /** Called for the batches of transactions, if `aborted` is `null`. */
   readonly onTransactional?: (batch: TransactionalBatch) => void;
 }
@@ -99,7 +100,11 @@ export class FetchedData implements TopicPartition {
     this.#nextOffset = options.fetchOffset;
     this.#bytes = bytes;
     this.#onTransactional = options.onTransactional;
-    this.#decoding = { checkCrc: options.checksCrcs, read: options.readRecord };
+    this.#decoding = {
+      checkCrc: options.checksCrcs,
+      read: options.readRecord,
+      unpack: options.unpack,
+    };
     this.#aborted = options.aborted === null
       ? null
       : [...options.aborted].sort((a, b) => a.firstOffset - b.firstOffset);

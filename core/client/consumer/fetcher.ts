@@ -127,6 +127,7 @@ export class Fetcher {
 
   /** Reuses the memory of the responses from which all records have been taken. */
   recycle(positions: Iterable<PartitionPosition>): void {
+    this.#parts.settings.unpackMemory?.reset();
     if (this.#frames.size === 0) return;
     const unused = new Set(this.#frames);
     for (const { fetched } of positions) {
@@ -394,6 +395,7 @@ export class Fetcher {
           : null,
         checksCrcs,
         readRecord,
+        unpack: this.#parts.settings.unpackMemory?.unpack,
         onTransactional: position.onTransactional,
       }),
     );

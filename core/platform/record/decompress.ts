@@ -69,3 +69,23 @@ export function decompressRecords(
     );
   }
 }
+
+/** Memory for a few batches at a time. It saves a new decoder and a new buffer for each batch. */
+export class UnpackMemory {
+  #bytes: Scratch | undefined;
+  #usedBytes = 0;
+
+  /** As `decompressRecords`. The result is valid until `reset`. */
+  readonly unpack: typeof decompressRecords = (attributes, data, maxBytes) => {
+    if ((attributes & COMPRESSION_MASK) === 0) return data;
+    const bytes = this.#bytes ??= new Uint8Array(SCRATCH_BYTES);
+    const free = bytes.subarray(this.#usedBytes);
+    const content = decompressRecords(attributes, data, maxBytes, free);
+    if (content.buffer === bytes.buffer) this.#usedBytes += content.length;
+    return content;
+  };
+
+  reset(): void {
+    this.#usedBytes = 0;
+  }
+}

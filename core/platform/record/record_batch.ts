@@ -217,6 +217,8 @@ export interface DecodeBatchOptions {
   readonly checkCrc?: boolean;
   /** Creates each record; `readRecord` if omitted. */
   readonly read?: typeof readRecord;
+  /** `decompressRecords` if omitted. */
+  readonly unpack?: typeof decompressRecords;
   /** The maximum decompressed size of the records. */
   readonly maxDecompressedBytes?: number;
   /** Returns the producer's timestamps, even with LogAppendTime. */
@@ -273,7 +275,7 @@ export function batchDecoder(
 ): () => Record | null {
   checkBatch(bytes, position, options.checkCrc ?? true);
   const header = readBatchHeader(bytes, position);
-  const content = decompressRecords(
+  const content = (options.unpack ?? decompressRecords)(
     batchAttributes(bytes, position),
     bytes.subarray(
       position + BATCH_HEADER_BYTES,

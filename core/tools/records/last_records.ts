@@ -8,6 +8,7 @@ import type { Admin } from "../../client/admin.ts";
 import { createConsumer } from "../../client/consumer.ts";
 import type { IsolationLevel } from "../../client/list_offsets.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import { UnpackMemory } from "../../platform/record/decompress.ts";
 import { RecordInPlace } from "../../platform/record/record_in_place.ts";
 import { resolveOffsets } from "../offsets/offsets.ts";
 import type { WaitLimits } from "../connection/wait_reporter.ts";
@@ -72,6 +73,7 @@ export async function startsOfLast(
     isBulk: true,
     readRecord: RecordInPlace.read,
     takesWholeBatches: true,
+    unpackMemory: new UnpackMemory(),
   });
   const options = readerOptions(context, limits);
   try {
