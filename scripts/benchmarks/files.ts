@@ -6,7 +6,8 @@
 // KQ_BENCH_ROWS=PATTERN runs only the loads whose name matches; "memory" is one.
 // short: KQ_BENCH_QUICK=1 scripts/bench files
 
-import { debianTool, pythonWith } from "../harness/install/install.ts";
+import { duckdbPython } from "../harness/install/duckdb.ts";
+import { debianTool } from "../harness/install/install.ts";
 import {
   IS_QUICK,
   shellBench,
@@ -28,7 +29,7 @@ const [jq, miller, time] = [
 const kcat = `${await debianTool(
   "kcat",
 )} -q -b $KQ_BOOTSTRAP_SERVER -P -t loaded -X enable.idempotence=true -K '|'`;
-const python = await pythonWith("duckdb-2.0.1", ["duckdb==2.0.1"]);
+const python = await duckdbPython();
 const duckdb = (sql: string) =>
   `${python} -c "import duckdb; duckdb.sql('SET enable_progress_bar = false'); duckdb.sql('''${sql} ''')"`;
 const produce = (file: string, format: string) =>
