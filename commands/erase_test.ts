@@ -2,58 +2,35 @@
 // brokers' disks, the tiered store and the backups for the erased values.
 
 import { deepEqual, equal } from "node:assert/strict";
-import { Buffer } from "node:buffer";
 import { keepTail } from "../core/log/log_recovery/keep_tail.ts";
-import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
-import { TieredWorld } from "../core/testing/fixtures/tiered_world.ts";
-import { run } from "../core/tools/cli/run.ts";
-import { kafkaScripts } from "./kafka_scripts/mod.ts";
-import { commands } from "./mod.ts";
+import {
+  ErasureWorld,
+  hasSecret,
+  SECRET,
+} from "../core/testing/fixtures/erasure_world.ts";
 
-const SECRET = "s3cr3t-0f-ada";
 const TIERED =
   "-c remote.storage.enable=true -c local.retention.ms=2000 -c segment.ms=1000";
 const BACKUPS = "/backups";
 
-class Scene extends TieredWorld {
+class Scene extends ErasureWorld {
   constructor() {
     super(1, 2, {
-      "default.replication.factor": "2",
-      "offsets.topic.num.partitions": "1",
       "share.coordinator.state.topic.num.partitions": "1",
       "share.coordinator.state.topic.replication.factor": "2",
       "share.coordinator.state.topic.min.isr": "1",
     });
   }
 
-  async kq(line: string, stdin?: string): Promise<string> {
-    const process = new FakeProcess({
-      stdin,
-      env: { KQ_BOOTSTRAP_SERVER: this.bootstrap },
-    });
-    const code = await run(line.split(" "), {
-      host: this.zk.host,
-      process,
-      table: [...commands, ...kafkaScripts],
-    });
-    equal(code, 0, `kq ${line}: ${process.stderr}`);
-    return process.stdout;
-  }
-
   /** The kinds of places that hold the secret, such as `b1 users` or `store`. */
   places(): string[] {
-    const hasSecret = (bytes: Uint8Array) =>
-      Buffer.from(bytes).includes(SECRET);
-    const files = [this.zk, ...this.machines].flatMap(({ name, disk }) =>
-      disk.paths().filter((path) => hasSecret(disk.readFile(path))).map(
-        (path) => {
-          if (path.startsWith(BACKUPS)) return "backup";
-          const [, topic, kind] = /([^/]+)-0(?:\.\w+(-\w+))?\//.exec(path) ??
-            [, path];
-          return `${name} ${topic}${kind ?? ""}`;
-        },
-      )
-    );
+    const files = this.secretFiles().map((file) => {
+      const [name, path] = file.split(" ");
+      if (path.startsWith(BACKUPS)) return "backup";
+      const [, topic, kind] = /([^/]+)-0(?:\.\w+(-\w+))?\//.exec(path) ??
+        [, path];
+      return `${name} ${topic}${kind ?? ""}`;
+    });
     const isStored = [...this.bucket.objects.values()].some(({ bytes }) =>
       hasSecret(bytes)
     );
@@ -107,22 +84,19 @@ Deno.test("the manual's erase procedure leaves no byte of a value", async () => 
       ...["backup", "store"],
     ]);
 
-    // 1 and 5: a key of a compacted topic, a time range, and a key of a tiered topic.
-    await scene.kq("produce users --partition 0 --key ada --tombstone");
-    await scene.kq("compact users");
+    // 1: a key of a compacted topic, and a time range and a key of tiered topics.
+    await scene.kq("topic erase users --key ada --yes");
     await scene.kq(`topic purge clicks --before @${cutoff} --yes`);
     await copyWithoutAda("orders", ` ${TIERED}`);
-    // 2: dead letters.
-    await copyWithoutAda("dlq.users");
-    // 3: the trash.
+    // 3: dead letters.
+    await scene.kq("topic erase dlq.users --key ada --yes");
+    // 2: the trash, logs that are set aside, and backups.
     await scene.kq("topic undelete users --as old");
     await scene.kq("topic delete old --purge --yes");
-    // 4: logs that are set aside.
     await scene.kq("log purge users orders --dry-run");
     await scene.kq("log purge orders --yes");
     equal(scene.places().includes("b2 users-stray"), true);
     await scene.kq("log purge users --yes");
-    // 6: backups.
     await scene.kq(`backup create --to ${BACKUPS} --full`);
     await scene.kq(
       `backup prune --from ${BACKUPS} --keep-last 1 --forget-topic .* --yes`,
@@ -136,7 +110,7 @@ Deno.test("the manual's erase procedure leaves no byte of a value", async () => 
       [
         await read("users"),
         await read("orders-v2"),
-        await read("dlq.users-v2"),
+        await read("dlq.users"),
         await read("clicks"),
       ],
       ["kept", "kept", "kept", "later"],

@@ -237,7 +237,7 @@ const WITHOUT_HARM = `
   fault resume, fault start, fault stop, group delete, kraft export, log purge, log verify,
   mirror return, offset delete, perf produce, quota set, quota unset, reassign cancel,
   reassign execute, schema compat, schema delete, schema register, topic create, topic delete,
-  topic purge, topic undelete, txn abort, user create, user delete, user rotate, zk acl, zk create,
+  topic erase, topic purge, topic undelete, txn abort, user create, user delete, user rotate, zk acl, zk create,
   zk delete, zk secure, zk set`.trim().split(/,\s+/);
 
 Deno.test("every changing command has a row, or is known to do no unnamed harm", async () => {

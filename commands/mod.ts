@@ -235,6 +235,11 @@ export const commands: CommandTable = [
     load: () => import("./topic/purge.ts"),
   },
   {
+    name: "topic erase",
+    summary: "Erase matching records from the disks of all replicas",
+    load: () => import("./topic/erase.ts"),
+  },
+  {
     name: "produce",
     summary: "Produce records from standard input or files",
     load: () => import("./produce/produce.ts"),

@@ -15,7 +15,10 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { purgeSetAsideLogs, type SetAsideLogs } from "./_set_aside_logs.ts";
+import {
+  purgeSetAsideLogs,
+  type SetAsideLogs,
+} from "../../core/tools/topics/set_aside_logs.ts";
 
 export default command({
   details: `

@@ -22,6 +22,7 @@ import type { Receipt } from "../../core/client/producer/producer_record.ts";
 import { RejectedWithBatchError } from "../../core/client/producer/produce_call.ts";
 import type { KeyPartitioner } from "../../core/client/producer/key_partitioners.ts";
 import type { ExpiryCheck } from "./_expiry.ts";
+import type { TombstoneCheck } from "./_tombstones.ts";
 
 interface SendingOptions {
   readonly topic: string;
@@ -36,6 +37,7 @@ interface SendingOptions {
   readonly isTyped: boolean;
   readonly emptyIsNull: boolean;
   readonly expiry: ExpiryCheck;
+  readonly tombstones: TombstoneCheck;
   /** The minimum time between two records. */
   readonly intervalMs: number;
   /** `null` sends them without transactions. */
@@ -188,6 +190,18 @@ export class Sending {
       return this.#options.expiry.confirm(record.timestampMs, `${place}`)
         .then(() => this.#send(record, source));
     }
+    const { tombstones, partitioner } = this.#options;
+    const value = emptyIsNull && record.value?.length === 0
+      ? null
+      : record.value;
+    if (
+      value === null && key !== null && tombstones.isDue &&
+      (partition ?? (partitioner ? undefined : record.partition)) === undefined
+    ) {
+      return tombstones.check(key, `${place}`).then(() =>
+        this.#send(record, source)
+      );
+    }
     const sent = this.#options.committing?.accept() ?? this.#sent;
     if (this.#receipt?.source !== source || this.#receipt.sent !== sent) {
       this.#receipt = {
@@ -198,11 +212,12 @@ export class Sending {
     }
     this.#readCount++;
     const changed = {
-      partition: partition ?? this.#partitionOf(record, key, place),
+      partition: partition ?? tombstones.partition ??
+        this.#partitionOf(record, key, place),
       timestampMs: record.timestampMs,
       wideTimestampMs: record.wideTimestampMs,
       key,
-      value: emptyIsNull && record.value?.length === 0 ? null : record.value,
+      value,
       headers: headers.length === 0
         ? record.headers
         : [...record.headers, ...headers],

@@ -38,6 +38,7 @@ import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { hiddenTopicError } from "../../core/tools/topics/topic_partitions.ts";
 import { acceptingFlag } from "../../core/tools/cli/harm.ts";
 import { ExpiryCheck } from "./_expiry.ts";
+import { TombstoneCheck } from "./_tombstones.ts";
 import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
 import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 import { KEY_PARTITIONERS } from "../../core/client/producer/key_partitioners.ts";
@@ -167,7 +168,7 @@ const FLAGS = {
     doc: "The Protobuf message to encode values as (default: the first)",
   },
   yes: acceptingFlag(
-    "records are older than the topic's retention, or a CSV header looks like a row",
+    "records are older than the topic's retention, a CSV header looks like a row, or a tombstone may miss its key",
   ),
   ...dryRunFlags,
   ...registryFlags,
@@ -202,7 +203,8 @@ export default command({
   flags: FLAGS,
   permissions: {
     needs: "Write Topic",
-    note: "in a transaction, also Write on its id",
+    note:
+      "in a transaction, also Write on its id; for tombstones without a partition, also Read",
   },
   noUndo: "consumers may read the records at once",
   examples: [
@@ -336,6 +338,11 @@ export default command({
       headers,
       isTyped,
       expiry: expiry.continuedIn(progress.context),
+      tombstones: new TombstoneCheck(progress.context, config, {
+        ...flags,
+        topic,
+        isSingleTombstone,
+      }),
       emptyIsNull: flags.tombstone,
       intervalMs: flags.rate === undefined ? 0 : 1000 / flags.rate,
       committing: isTransactional

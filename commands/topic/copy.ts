@@ -97,6 +97,13 @@ const FLAGS = {
     complete: completeSettings("=", "topic"),
     doc: "A topic config for a new target, such as retention.ms=-1",
   },
+  "replication-factor": {
+    kind: "whole",
+    short: "r",
+    min: 1,
+    max: 32_767,
+    doc: "The replication factor of a new target (default: the source's)",
+  },
   repartition: {
     kind: "switch",
     doc:
@@ -231,7 +238,10 @@ export default command({
             resumed,
             argv,
             countMax: flags["max-messages"] ?? Infinity,
-            creation: { configs },
+            creation: {
+              configs,
+              replicationFactor: flags["replication-factor"],
+            },
             timeoutMs: flags.timeout,
             isDryRun: flags["dry-run"],
             yes: flags.yes,

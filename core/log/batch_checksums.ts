@@ -51,8 +51,10 @@ export interface BatchChecksum {
   /** -1 in message formats 0 and 1. */
   readonly leaderEpoch: number;
   readonly crc: number;
-  /** Whether compaction may have changed it, and so its checksum. */
+  /** Whether compaction or an erasure may have changed it, and so its checksum. */
   readonly isRewritten: boolean;
+  /** How many of its offsets have no record. It is 0 in old formats, and from kq 1.0. */
+  readonly removedCount: number;
 }
 
 export interface LogChecksums {
@@ -284,14 +286,16 @@ function checksumOf(
   header: Uint8Array,
   isCompacted: boolean,
 ): BatchChecksum {
+  const removedCount = magic < 2
+    ? 0
+    : batchLastOffsetDelta(header) + 1 - batchRecordCount(header);
   return {
     baseOffset,
     lastOffset,
     leaderEpoch: partitionLeaderEpoch,
     crc: readInt32(header, magic < 2 ? LOG_OVERHEAD_BYTES : CRC_POSITION),
-    isRewritten: magic < 2
-      ? isCompacted
-      : batchRecordCount(header) <= batchLastOffsetDelta(header) ||
-        (batchAttributes(header) & DELETE_HORIZON_FLAG) !== 0,
+    isRewritten: magic < 2 ? isCompacted : removedCount > 0 ||
+      (batchAttributes(header) & DELETE_HORIZON_FLAG) !== 0,
+    removedCount,
   };
 }

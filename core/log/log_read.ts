@@ -1,5 +1,6 @@
 // Reads a log: finds the range of a segment's file that a response carries.
 
+import { BATCH_HEADER_BYTES } from "../platform/record/batch_header.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";
 import {
@@ -16,6 +17,9 @@ import { type CheckedHeaders, checkHeaders } from "./check_headers.ts";
 import { isCorruption } from "./corrupt_file_error.ts";
 import type { LeaderEpochs } from "./leader_epochs.ts";
 import type { LogIntegrity } from "./manifest/log_integrity.ts";
+
+/** Their headers take a few milliseconds to read. */
+const EMPTY_BATCHES_MAX = 100_000;
 
 interface ReadLog {
   readonly segments: SegmentList;
@@ -67,6 +71,10 @@ function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
       checkRead(log, i, request, null, 0);
       continue;
     }
+    if (request.skipsEmpty && found.sizeBytes === BATCH_HEADER_BYTES) {
+      const next = afterEmpty(segments, i, found, limit) ?? offset;
+      return readSegments(log, { ...request, offset: next, skipsEmpty: false });
+    }
     const segmentEnd = segments.endOffset(i, logEndOffset);
     const end = endPosition(segment, found, Math.min(limit, segmentEnd), {
       isWhole: limit >= segmentEnd,
@@ -101,6 +109,34 @@ function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
     };
   }
   return nothing(request);
+}
+
+/** The offset after the batches without records from `first` on; `null` if none with records follows soon, and before the limit. */
+function afterEmpty(
+  segments: SegmentList,
+  index: number,
+  first: FoundBatch,
+  limit: number,
+): number | null {
+  let offset: number | null = null, count = 0;
+  for (
+    let { position } = first;
+    index < segments.count;
+    index++, position = 0
+  ) {
+    const segment = segments.at(index)!;
+    if (segment.corruptRanges.length > 0) return null;
+    const scan = segment.scan(position);
+    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
+      if (batch.lastOffset >= limit || ++count > EMPTY_BATCHES_MAX) return null;
+      if (
+        batch.magic < 2 || batch.sizeBytes > BATCH_HEADER_BYTES
+      ) return offset;
+      offset = batch.lastOffset + 1;
+    }
+    if (scan.fault !== null) return null;
+  }
+  return null;
 }
 
 /** Returns `null` if the headers need no check. @throws {CorruptFileError} As `checkHeaders`. */

@@ -172,6 +172,8 @@ export interface ReadOptions {
   readonly upToOffset: number;
   /** Lists the aborted transactions. */
   readonly withAborted?: boolean;
+  /** Starts after batches without records, if the reader may see a later batch that has some. */
+  readonly skipsEmpty?: boolean;
   /** If set, a read that would wait for the device calls this and returns no batches. */
   readonly onCold?: (read: ColdRead) => void;
   /** Probes the page cache for `onCold`, even if no recent read was cold. */

@@ -477,6 +477,7 @@ export class PartitionLog {
         minOneBatch: options.minOneBatch,
         upToOffset: options.upToOffset,
         withAborted: options.withAborted,
+        skipsEmpty: options.skipsEmpty,
         onCold: options.onCold,
         expectsCold: options.expectsCold,
         skipsColdHeaders: options.skipsColdHeaders,
@@ -532,6 +533,11 @@ export class PartitionLog {
     }
     this.#moveStart(offset);
     return this.earliestOffset;
+  }
+
+  /** See `LogStorage.unlinkReplaced`. */
+  unlinkReplaced(): Promise<void> {
+    return this.#storage.unlinkReplaced();
   }
 
   /** Resolves when a crash can no longer lower the log start offset. @throws If the disk is full or has failed. */

@@ -173,6 +173,8 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
     fields: { acks: 1 },
   },
   PurgeDeletedTopics: { needs: "Delete Topic" },
+  EraseRecords: { needs: "Read Topic, Delete Topic" },
+  AppendErasureTombstones: { needs: "Read Topic, Delete Topic" },
   PurgeSetAsideLogs: { needs: "Delete Topic" },
   ReadBatchChecksums: { needs: "Read Topic", note: "or ClusterAction" },
   ReportBackup: { needs: "Alter Cluster" },

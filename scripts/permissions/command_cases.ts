@@ -233,6 +233,7 @@ export const COMMAND_CASES: Readonly<Record<string, PermissionCase>> = {
   "topic copy": { args: "@t @copy" },
   "topic list": { shows: "@t" },
   "topic producers": { args: "@t" },
+  "topic erase": { args: "@t --from-offset 0 --yes" },
   "topic purge": { args: "@t --all --yes" },
   "topic undelete": { args: "@t", before: ["topic delete @t --yes"] },
   "txn describe": { args: "@x", before: ["produce @t --transactional-id @x"] },

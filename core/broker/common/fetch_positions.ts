@@ -214,6 +214,17 @@ export class FetchPositions {
     }
   }
 
+  /** The hosts from which open connections with this client id have fetched. */
+  hostsOf(replica: Replica, clientId: string): string[] {
+    return (this.#byReplica.get(replica) ?? []).flatMap((
+      { fetcher: { connection: { isOpen, peerHost }, clientKey } },
+    ) =>
+      isOpen && clientKey === clientKeyOf(`/${peerHost}`, clientId)
+        ? [peerHost]
+        : []
+    );
+  }
+
   /** Whether the client has fetched a range of offsets, with the same principal. */
   hasRead(replica: Replica, query: Query, logStartOffset: number): boolean {
     return (this.#byReplica.get(replica) ?? []).some((

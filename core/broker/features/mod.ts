@@ -17,6 +17,7 @@ import { validationFeature } from "./validation/feature.ts";
 import { auditFeature } from "./audit/feature.ts";
 import { backupClaimsFeature } from "./backup_claims/feature.ts";
 import { lossesFeature } from "./losses/feature.ts";
+import { erasureFeature } from "./erasure/feature.ts";
 import { eventsFeature } from "./events/feature.ts";
 import { groupProgressFeature } from "./group_progress/feature.ts";
 
@@ -31,6 +32,7 @@ export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
     validationFeature,
     tieredFeature(options),
     replicaChecksFeature,
+    erasureFeature,
     lossesFeature,
     selfRepairFeature,
     backupClaimsFeature,

@@ -31,6 +31,12 @@ export const MAGIC_2_SINCE = 4;
 /** The first version in which the first batch may exceed the size limits; a partial batch is useless then. */
 export const WHOLE_BATCH_SINCE = 3;
 
+/**
+ * KafkaJS, whose last version is 11, fetches the same offset forever if a response has only batches
+ * without records. An erasure can leave such batches at the end of a segment.
+ */
+const EMPTY_BATCHES_SINCE = 12;
+
 /** The result of a read, and its response fields. */
 export interface PartitionRead extends ResponsePartition {
   /** The size of the records as stored in the log, which the request's limits count. */
@@ -160,6 +166,8 @@ function readVisible(
     // If the response is full, only the offset is checked.
     upToOffset: isFull ? 0 : visibleEnd,
     withAborted: options.isCommittedOnly,
+    skipsEmpty: options.apiVersion < EMPTY_BATCHES_SINCE &&
+      options.isFollower !== true,
     onCold: options.onCold,
     expectsCold: options.expectsCold,
     skipsColdHeaders: options.isFollower,

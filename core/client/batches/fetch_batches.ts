@@ -72,6 +72,13 @@ export interface Place extends TopicPartition {
   readonly offset: number;
 }
 
+export interface FetchOptions {
+  readonly maxBytes?: number;
+  readonly isCommittedOnly?: boolean;
+  /** The broker whose replica is read. Default: the leader. */
+  readonly brokerId?: number;
+}
+
 export interface Fetched {
   readonly bytes: Uint8Array;
   readonly aborted: readonly AbortedTransaction[];
@@ -86,7 +93,7 @@ export interface Fetched {
 export async function fetchAt(
   cluster: Cluster,
   place: Place,
-  { maxBytes = MIB, isCommittedOnly = false } = {},
+  { maxBytes = MIB, isCommittedOnly = false, brokerId }: FetchOptions = {},
 ): Promise<Fetched> {
   const deadlineMs = cluster.deadline();
   for (let attempt = 1;; attempt++) {
@@ -94,7 +101,7 @@ export async function fetchAt(
       maxWaitMs: attempt === 1 ? 0 : TIERED_WAIT_MS,
       maxBytes,
       isCommittedOnly,
-    });
+    }, brokerId);
     if (
       fetched.bytes.length > 0 || place.offset >= fetched.readableEnd ||
       !await isOnlyTiered(cluster, place)
@@ -127,6 +134,7 @@ async function fetchOnce(
   cluster: Cluster,
   place: Place,
   limits: FetchLimits,
+  brokerId: number | undefined,
 ): Promise<Fetched> {
   const { maxBytes, isCommittedOnly } = limits;
   const { topic, partition, offset: fetchOffset } = place;
@@ -169,13 +177,17 @@ async function fetchOnce(
         value,
       }));
   };
-  const [data] = valuesOf(
-    await askLeaders(cluster, [place], { deadlineMs, isRead: true, ask }),
-  );
+  const [data] = brokerId === undefined
+    ? valuesOf(
+      await askLeaders(cluster, [place], { deadlineMs, isRead: true, ask }),
+    )
+    : (await ask(brokerId)).map(({ value }) => value);
+  if (data.errorCode !== 0) throw KafkaError.ofCode(data.errorCode);
   const bytes = data.records ?? NO_BYTES;
   const neededBytes = sizeOfCutBatch(bytes) ?? 0;
   if (neededBytes > maxBytes) {
-    return fetchOnce(cluster, place, { ...limits, maxBytes: neededBytes });
+    const larger = { ...limits, maxBytes: neededBytes };
+    return fetchOnce(cluster, place, larger, brokerId);
   }
   return {
     bytes,

@@ -11,6 +11,7 @@ import {
   decompressTransient,
 } from "../../platform/record/decompress.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
+import type { Segment } from "../segment/segment.ts";
 
 /** Adjacent batches whose sizes and magic bytes are valid. */
 export interface Chunk {
@@ -73,4 +74,14 @@ export function faultIn(
   reason: string,
 ): CorruptFileError {
   return new CorruptFileError(path, `at position ${position}: ${reason}`);
+}
+
+/** Readers skip corrupt ranges; a new segment would hide them. @throws {CorruptFileError} */
+export function rejectCorrupt(segments: readonly Segment[]): void {
+  for (const segment of segments) {
+    const [range] = segment.corruptRanges;
+    if (range !== undefined) {
+      throw faultIn(segment.log.path, range.start, "it is corrupt");
+    }
+  }
 }

@@ -23,7 +23,7 @@ import { MIB } from "../../platform/base/units.ts";
 import { expiryTimeMs } from "../../platform/host/host.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 import type { Segment } from "../segment/segment.ts";
-import { BatchReader, type Chunk, faultIn } from "./batch_reader.ts";
+import { BatchReader, type Chunk, rejectCorrupt } from "./batch_reader.ts";
 import { buffersOf } from "./chunk_reader.ts";
 import { CleanedSegment, NoWorkSpaceError } from "./cleaned_segment.ts";
 import type { FilteredChunk } from "./cleaner_jobs.ts";
@@ -226,23 +226,13 @@ class Cleaning {
     const toClean = segmentsBetween(segments, 0, firstUncleanableOffset);
     this.#run.totalBytes = this.#run.readBytes +
       bytesOf([...dirty, ...toClean]);
-    this.#rejectCorrupt(toClean);
+    rejectCorrupt(toClean);
     const map = await findSuperseded(this.#run);
     this.#result.passCount = map.passCount;
     this.#result.mapBytes = this.#run.readBytes;
     this.#result.mapUtilization = map.utilization;
     this.#result.mapElapsedMs = clock.monotonicMs() - this.#startMs;
     return map.endOffset;
-  }
-
-  /** Readers skip corrupt ranges; a new segment would hide them. */
-  #rejectCorrupt(segments: readonly Segment[]): void {
-    for (const segment of segments) {
-      const [range] = segment.corruptRanges;
-      if (range !== undefined) {
-        throw faultIn(segment.log.path, range.start, "it is corrupt");
-      }
-    }
   }
 
   /** Old formats keep tombstones for a while after the last segment that was clean before. */

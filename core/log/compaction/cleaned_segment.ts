@@ -7,7 +7,7 @@ import { MIB } from "../../platform/base/units.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 import { freeBytesToRewrite } from "../directories/free_space.ts";
-import type { CleanerRun } from "./cleaner_run.ts";
+import type { CleanerRun, RunOptions } from "./cleaner_run.ts";
 
 const SYNC_BYTES = 32 * MIB;
 
@@ -26,14 +26,14 @@ export class NoWorkSpaceError extends KafkaError {
 
 export class CleanedSegment {
   readonly segment: Segment;
-  readonly #run: CleanerRun;
+  readonly #run: CleanerRun<RunOptions>;
   readonly #maxBytes: number;
   /** A sync of what was written so far, in progress. */
   #earlySync: Promise<void> | null = null;
   #earlySyncedBytes = 0;
 
   /** @param maxBytes Beyond this size, it fails instead of filling the disk. */
-  constructor(run: CleanerRun, first: Segment, maxBytes: number) {
+  constructor(run: CleanerRun<RunOptions>, first: Segment, maxBytes: number) {
     this.#run = run;
     this.#maxBytes = maxBytes;
     this.segment = run.onDisk(() => run.log.createCleaned(first));

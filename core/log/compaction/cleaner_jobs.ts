@@ -12,6 +12,11 @@ import type { AbortedTransaction } from "../index/transaction_index.ts";
 import { BatchReader, type Chunk } from "./batch_reader.ts";
 import { CleanedTransactions } from "./cleaned_transactions.ts";
 import {
+  type ChunkErasure,
+  eraseBatches,
+  type ErasedChunk,
+} from "./erase_batches.ts";
+import {
   BatchFilter,
   type ChunkFacts,
   type FilterCounts,
@@ -188,6 +193,11 @@ export class CleanerJobs {
       aborted: filter.retainedAborted.splice(0),
       counts: { ...filter.counts },
     };
+  }
+
+  /** Belongs to no run. */
+  erase(input: ChunkErasure): ErasedChunk {
+    return readChunk(input.chunk, (reader) => eraseBatches(reader, input));
   }
 
   end(): void {

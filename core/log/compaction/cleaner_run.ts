@@ -23,10 +23,20 @@ const JOB_CHUNKS_MAX = 16;
 const CHUNK_BYTES_MAX = MIB;
 const MAIN_THREAD_CHUNK_BYTES_MAX = 32 * KIB;
 
-/** The options of a run. */
-export interface CleanOptions {
+/** The options of any run that rewrites segments. */
+export interface RunOptions {
   /** Used by one run at a time. */
   readonly worker: CleanerWorker;
+  /** Bytes read at once. A larger batch is read whole. */
+  readonly chunkBytes: number;
+  /** Bytes written between two syncs, so that the final sync has little left to do; 32 MiB if omitted. */
+  readonly syncBytes?: number;
+  /** Called after each chunk; the run continues when it resolves. */
+  readonly pause: (progress: CleanProgress) => Promise<void>;
+}
+
+/** The options of a compaction. */
+export interface CleanOptions extends RunOptions {
   readonly firstDirtyOffset: number;
   /** Exclusive; the base offset of a segment, the active one at most. */
   readonly firstUncleanableOffset: number;
@@ -36,12 +46,6 @@ export interface CleanOptions {
   readonly loadFactor: number;
   /** How many runs may share the free space; 1 if omitted. */
   readonly runCount?: number;
-  /** Bytes read at once. A larger batch is read whole. */
-  readonly chunkBytes: number;
-  /** Bytes written between two syncs, so that the final sync has little left to do; 32 MiB if omitted. */
-  readonly syncBytes?: number;
-  /** Called after each chunk; the run continues when it resolves. */
-  readonly pause: (progress: CleanProgress) => Promise<void>;
 }
 
 /** The progress of a run. */
@@ -87,9 +91,9 @@ export interface CleanableLog {
   noteCleaned(endOffset: number): Promise<void>;
 }
 
-export class CleanerRun {
+export class CleanerRun<Options extends RunOptions = CleanOptions> {
   readonly log: CleanableLog;
-  readonly options: CleanOptions;
+  readonly options: Options;
   readonly reader: ChunkReader;
   phase: CleanProgress["phase"] = "map";
   readBytes = 0;
@@ -102,7 +106,7 @@ export class CleanerRun {
   constructor(
     log: CleanableLog,
     maintenance: MaintenanceRun,
-    options: CleanOptions,
+    options: Options,
   ) {
     this.log = log;
     this.#maintenance = maintenance;

@@ -18,32 +18,19 @@
 // Source: Kafka documentation, "Log Compaction"; KIP-534.
 
 import { readInt64 } from "../../platform/base/big_endian.ts";
-import { NO_BYTES } from "../../platform/base/bytes.ts";
-import {
-  addInt64,
-  type Int64,
-  subtractInt64,
-} from "../../platform/base/int64.ts";
-import {
-  compressions,
-  compressTransient,
-} from "../../platform/compress/codecs.ts";
+import { compressions } from "../../platform/compress/codecs.ts";
 import {
   BASE_TIMESTAMP_POSITION,
   BATCH_HEADER_BYTES,
   batchAttributes,
   batchBaseOffset,
-  type BatchHeaderFields,
   batchIsControl,
   batchLastOffset,
   batchMagic,
   batchRecordCount,
-  batchWideTimes,
   COMPRESSION_MASK,
   DELETE_HORIZON_FLAG,
   LOG_APPEND_TIME_FLAG,
-  NO_TIMESTAMP,
-  readBatchHeader,
 } from "../../platform/record/batch_header.ts";
 import {
   encodeMessageSet,
@@ -60,6 +47,7 @@ import { CleanedTransactions } from "./cleaned_transactions.ts";
 import { KeptRecords } from "./kept_records.ts";
 import type { OffsetMap } from "./offset_map.ts";
 import type { RecordMarks } from "./record_marks.ts";
+import { writeEmpty, writeKept } from "./rewrite_batch.ts";
 
 /** What holds for a whole run. */
 export interface FilterRules {
@@ -198,12 +186,7 @@ export class BatchFilter {
       return;
     }
     this.hasChanges ||= !isLastOfProducer || end - start > BATCH_HEADER_BYTES;
-    if (isLastOfProducer) {
-      const fields = fieldsOf(reader, 0);
-      fields.baseTimestampMs = NO_TIMESTAMP;
-      fields.attributes &= ~(COMPRESSION_MASK | DELETE_HORIZON_FLAG);
-      this.output.build(fields, NO_BYTES);
-    }
+    if (isLastOfProducer) writeEmpty(reader, this.output);
   }
 
   /** Writes a batch with the retained records. */
@@ -213,23 +196,9 @@ export class BatchFilter {
   ): void {
     this.#verify(reader);
     this.hasChanges = true;
-    const kept = this.#kept;
-    const fields = fieldsOf(reader, kept.count);
-    const { attributes, baseTimestampMs, maxTimestampMs } = fields;
-    const horizonMs = this.#rules.nowMs + this.#rules.deleteRetentionMs;
-    const isStamped = (attributes & LOG_APPEND_TIME_FLAG) !== 0;
-    const timeAt = (delta: Int64): Int64 =>
-      isStamped ? maxTimestampMs : addInt64(baseTimestampMs, delta);
-    if (getsHorizon) fields.attributes |= DELETE_HORIZON_FLAG;
-    fields.baseTimestampMs = getsHorizon ? horizonMs : baseTimestampMs;
-    fields.maxTimestampMs = timeAt(kept.maxTimestampDelta);
-    const records = getsHorizon
-      ? kept.withTimestamps((delta) => subtractInt64(timeAt(delta), horizonMs))
-      : kept.join();
-    this.output.build(
-      fields,
-      compressTransient(attributes & COMPRESSION_MASK, records),
-    );
+    const { nowMs, deleteRetentionMs } = this.#rules;
+    const horizonMs = getsHorizon ? nowMs + deleteRetentionMs : null;
+    writeKept(reader, this.#kept, this.output, horizonMs);
   }
 
   #filterMessage(reader: BatchReader, keepsTombstones: boolean): void {
@@ -273,26 +242,6 @@ export class BatchFilter {
     if (checksumIsValid(reader.bytes, reader.start)) return;
     throw reader.fault("wrong checksum");
   }
-}
-
-/** The header of a batch's replacement. A spread is many times slower. */
-function fieldsOf(
-  { bytes, start }: BatchReader,
-  recordCount: number,
-): { -readonly [Name in keyof BatchHeaderFields]: BatchHeaderFields[Name] } {
-  const header = readBatchHeader(bytes, start);
-  return {
-    baseOffset: header.baseOffset,
-    lastOffsetDelta: header.lastOffsetDelta,
-    partitionLeaderEpoch: header.partitionLeaderEpoch,
-    attributes: header.attributes,
-    baseTimestampMs: batchWideTimes(bytes, start).baseTimestampMs,
-    maxTimestampMs: header.maxTimestampMs,
-    producerId: header.producerId,
-    producerEpoch: header.producerEpoch,
-    baseSequence: header.baseSequence,
-    recordCount,
-  };
 }
 
 /** The wrapper around the retained messages of a compressed set. */

@@ -24,6 +24,8 @@ interface KeptWalk {
   readonly firstNumber: number;
   /** Whether tombstones are retained. */
   readonly keepsTombstones: boolean;
+  /** Without a map: the offsets of the records to drop. */
+  readonly erased?: ReadonlySet<number>;
 }
 
 /** The retained records of one batch. */
@@ -78,7 +80,7 @@ export class KeptRecords {
         if (marks !== null && marks.has(firstNumber + i)) continue;
         const keyEnd = keyStart + keySize;
         if (map.supersedes(content, keyStart, keyEnd, offset)) continue;
-      }
+      } else if (walk.erased?.has(offset)) continue;
       if (!hasValue) this.hasTombstones = true;
       if (timestampDelta > this.maxTimestampDelta) {
         this.maxTimestampDelta = timestampDelta;

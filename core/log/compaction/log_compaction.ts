@@ -1,4 +1,4 @@
-// Compaction of one partition's log: how much of it is dirty, and a run of the cleaner.
+// Compaction of one partition's log: how much of it is dirty, a run of the cleaner, and an erasure.
 
 import { trySetModified } from "../../platform/host/file_times.ts";
 import type { LogGuard } from "../log_guard.ts";
@@ -14,7 +14,16 @@ import { DAY_MS } from "../../platform/base/units.ts";
 import type { LogIntegrity } from "../manifest/log_integrity.ts";
 import { CorruptFileError, isCorruption } from "../corrupt_file_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import type { CleanableLog, CleanOptions } from "./cleaner_run.ts";
+import {
+  type CleanableLog,
+  CleanerRun,
+  type CleanOptions,
+  type RunOptions,
+} from "./cleaner_run.ts";
+import { eraseSegment, type Erasure, findErasable } from "./erase_log.ts";
+import { type MaintenanceRun, RunAborted } from "./maintenance.ts";
+import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { UNLIMITED_SPACE } from "../directories/free_space.ts";
 
 /** What a log says of itself. */
@@ -33,6 +42,8 @@ type LogFacts =
 
 /** How long tombstones and markers wait, beyond `delete.retention.ms`, for a copy in progress. */
 export const COPY_HOLD_MS = 7 * DAY_MS;
+
+const ERASE_ATTEMPTS_MAX = 20;
 
 export class LogCompaction {
   /** Whether a copy is in progress, which may have a record and still need its tombstone or marker. */
@@ -70,11 +81,83 @@ export class LogCompaction {
    */
   async run(options: CleanOptions): Promise<CleanResult | null> {
     this.#guard.assertUsable();
-    const { maintenance } = this.#storage;
-    const run = maintenance.start();
+    const run = this.#storage.maintenance.start();
     if (run === null) return null;
+    return await this.#during(
+      run,
+      () => cleanLog(this.#cleanable(), run, options),
+    );
+  }
+
+  /**
+   * Erases records from the log's segments. It aborts a compaction or a trim, which is repeated later.
+   *
+   * @param isDryRun Only counts the records.
+   * @returns How many records each changed segment had of the erasure.
+   * @throws {CorruptFileError} If a batch is corrupt.
+   * @throws {KafkaError} As `eraseBatches`; KAFKA_STORAGE_ERROR if the disk failed, or is full.
+   */
+  async erase(
+    erasure: Erasure,
+    options: RunOptions,
+    isDryRun: boolean,
+  ): Promise<number[]> {
+    for (let attempt = 0; attempt < ERASE_ATTEMPTS_MAX; attempt++) {
+      const run = await this.#takeOver();
+      options.worker.startRun();
+      try {
+        return await this.#during(run, () => {
+          this.#guard.assertUsable();
+          const cleaner = new CleanerRun(this.#cleanable(), run, options);
+          return this.#erase(cleaner, erasure, isDryRun);
+        });
+      } catch (error) {
+        if (!(error instanceof RunAborted)) throw error;
+      } finally {
+        options.worker.endRun();
+      }
+    }
+    throw new KafkaError(
+      "OPERATION_NOT_ATTEMPTED",
+      "its segments kept being deleted or truncated",
+    );
+  }
+
+  /** Aborts the maintenance in progress, and starts a run before the cleaner can start its next. */
+  async #takeOver(): Promise<MaintenanceRun> {
+    const { maintenance } = this.#storage;
+    for (;;) {
+      const run = maintenance.start();
+      if (run !== null) return run;
+      maintenance.pause();
+      await sleep(this.#environment.host.clock, RETRY_BACKOFF_MS);
+      maintenance.resume();
+      this.#guard.assertUsable();
+    }
+  }
+
+  async #erase(
+    run: CleanerRun<RunOptions>,
+    erasure: Erasure,
+    isDryRun: boolean,
+  ): Promise<number[]> {
+    const storage = this.#storage;
+    const counts = await findErasable(run, erasure);
+    if (!isDryRun && counts.size > 0) {
+      if (counts.has(storage.segments.active)) storage.roll();
+      this.#log.integrity.rewriteStarted();
+      await storage.flushForRewrite();
+      await this.#environment.checkpoint?.("recoveryPoint");
+      for (const segment of counts.keys()) {
+        await eraseSegment(run, segment, erasure);
+      }
+    }
+    return [...counts.values()];
+  }
+
+  async #during<T>(run: MaintenanceRun, work: () => Promise<T>): Promise<T> {
     try {
-      return await cleanLog(this.#cleanable(), run, options);
+      return await work();
     } catch (error) {
       if (isCorruption(error)) {
         this.#log.integrity.suspectCorruption(this.#offsetOf(error));
@@ -82,11 +165,11 @@ export class LogCompaction {
       throw error;
     } finally {
       if (this.#log.integrity.isCompacting) await this.#endUnfinished();
-      maintenance.end(run);
+      this.#storage.maintenance.end(run);
     }
   }
 
-  /** Lets the manifest list the segments again after a run that was aborted, or has failed. */
+  /** Lets the manifest list the segments again after an erasure, or a run that was aborted or has failed. */
   async #endUnfinished(): Promise<void> {
     try {
       this.#guard.assertUsable();

@@ -178,6 +178,13 @@ export class LogDirectory {
     });
   }
 
+  /** Durably removes a topic's deleted logs, and all that the journal holds now. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  async removeCopies(topic: string): Promise<void> {
+    await this.removals.removeDeleted(topic);
+    await this.syncNames();
+    await this.#journal.eraseAll();
+  }
+
   get wasClean(): boolean {
     return this.#wasClean;
   }

@@ -11,7 +11,7 @@ import {
   brokerConfig,
 } from "../../platform/config/broker/broker_config.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
-import { type Host, HostError } from "../../platform/host/host.ts";
+import { type Host, HostError, sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { LogCleaner } from "../compaction/log_cleaner.ts";
 import { FilePool } from "../segment/file_pool.ts";
@@ -68,6 +68,9 @@ export interface LogDirsOptions {
   /** Holds the segments' files open; a new pool if omitted. */
   readonly files?: FilePool;
 }
+
+/** A response that is sent from a replaced segment needs that file for a moment. */
+const RESPONSES_IN_FLIGHT_MS = 500;
 
 /** The message for a log that was set aside. */
 function ofAnotherTopic(log: PartitionLog, path: string): string {
@@ -230,6 +233,30 @@ export class LogDirs {
 
   log(topic: string, partition: number): PartitionLog | undefined {
     return this.#logs.get(partitionName(topic, partition));
+  }
+
+  /**
+   * Completes an erasure: durably removes the replaced segments of its logs, and the other files
+   * that may have their records. Logs in the trash, and those that are set aside, stay.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR.
+   */
+  async removeErased(
+    topic: string,
+    logs: readonly PartitionLog[],
+  ): Promise<void> {
+    await sleep(this.#options.host.clock, RESPONSES_IN_FLIGHT_MS);
+    for (const log of logs) await log.unlinkReplaced();
+    for (const directory of this.#directories) {
+      if (directory.state.isOnline) await directory.removeCopies(topic);
+    }
+    // A directory that has failed meanwhile keeps its journal.
+    const failed = logs.find(({ isOnline }) => !isOnline);
+    if (failed === undefined) return;
+    throw new KafkaError(
+      "KAFKA_STORAGE_ERROR",
+      `Log directory "${failed.directoryPath}" is offline.`,
+    );
   }
 
   /** Gives a log a new configuration, and acts on it now if its own timer would fire much later. */

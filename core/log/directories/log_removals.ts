@@ -140,6 +140,19 @@ export class LogRemovals {
     this.#removals.set(log.place, { log, cancel });
   }
 
+  /** Removes the deleted logs of a topic that only wait for `file.delete.delay.ms`, such as a reassigned replica's. */
+  async removeDeleted(topic: string): Promise<void> {
+    const kept = new Set(this.retired.values().map(({ place }) => place));
+    for (const [place, { log, cancel }] of [...this.#removals]) {
+      if (log.topic !== topic || kept.has(place)) continue;
+      cancel();
+      if (!this.#removals.delete(place)) continue;
+      await this.#options.writes.run(() => this.#remove(log));
+    }
+    // A removal whose delay has just ended may be in progress.
+    await this.#options.writes.run(() => Promise.resolve());
+  }
+
   /** Moves a log that is set aside to the trash. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   async moveToTrash(retired: RetiredLog): Promise<void> {
     const { host } = this.#options;

@@ -87,6 +87,8 @@ export class Journal {
   #logs = new Set<JournaledLog>();
   #turnStartMs = 0;
   #isTurnOver = false;
+  /** The calls of `eraseAll` in progress. */
+  #eraserCount = 0;
   /** The round that takes entries, and its buffer. */
   #round: Round | null = null;
   #buffer: RoundBuffer;
@@ -180,6 +182,24 @@ export class Journal {
     return round.outcome.promise;
   }
 
+  /** Ends turns until no file has a record that it has now. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  async eraseAll(): Promise<void> {
+    const holding = this.#files
+      .filter(({ holdsSinceMs }) => holdsSinceMs !== null)
+      .map((file) => ({ file, count: file.eraseCount }));
+    this.#eraserCount++;
+    try {
+      for (;;) {
+        this.#options.state.assertOnline();
+        if (this.#state === "closed") throw this.#closedError();
+        if (holding.every(({ file, count }) => file.eraseCount > count)) return;
+        await (this.#preparing ?? this.#endTurn());
+      }
+    } finally {
+      this.#eraserCount--;
+    }
+  }
+
   /** Removes the files. All logs must be flushed. @throws {HostError} */
   async close(): Promise<void> {
     if (this.#round !== null) {
@@ -196,12 +216,7 @@ export class Journal {
     this.#state = "closed";
     this.#cancelDeferred?.();
     this.#cancelTurn?.();
-    this.#round?.outcome.reject(
-      new KafkaError(
-        "KAFKA_STORAGE_ERROR",
-        `Log directory "${this.#options.path}" is closed.`,
-      ),
-    );
+    this.#round?.outcome.reject(this.#closedError());
     this.#round = null;
     if (this.#writeCount > 0) await this.#written;
     if (this.#preparing !== null) await this.#preparing;
@@ -209,6 +224,13 @@ export class Journal {
   }
 
   readonly #isOpen = (): boolean => this.#state === "open";
+
+  #closedError(): KafkaError {
+    return new KafkaError(
+      "KAFKA_STORAGE_ERROR",
+      `Log directory "${this.#options.path}" is closed.`,
+    );
+  }
 
   #newBuffer(): RoundBuffer {
     const { disk } = this.#options.host;
@@ -342,7 +364,9 @@ export class Journal {
       "A file is overwritten only once no replay needs it",
     );
     const heldMs = clock.monotonicMs() - (used.holdsSinceMs ?? Infinity);
-    if (mustErase(heldMs, wasFull)) await used.erase(this.#isOpen);
+    if (this.#eraserCount > 0 || mustErase(heldMs, wasFull)) {
+      await used.erase(this.#isOpen);
+    }
     if (!this.#isOpen()) return;
     const sizeBytes = nextFileBytes({
       sizeBytes: used.sizeBytes,

@@ -27,6 +27,8 @@ export class JournalFile {
   position = BLOCK_BYTES;
   /** When it got its oldest record, in monotonic time; `null` if it holds none. */
   holdsSinceMs: number | null = null;
+  /** How often it was overwritten with zeros. */
+  eraseCount = 0;
   readonly #disk: Disk;
   readonly #file: File;
   #direct: DirectFile | null = null;
@@ -90,6 +92,7 @@ export class JournalFile {
     await finalSync(() => this.#zero(BLOCK_BYTES, this.#usedBytes, goesOn));
     this.#usedBytes = BLOCK_BYTES;
     this.holdsSinceMs = null;
+    this.eraseCount++;
   }
 
   /** Nothing depends on the new space, so after a failure the file only keeps its size. */

@@ -260,9 +260,14 @@ export class LogIntegrity {
   }
 
   /** Save the manifest after this call, and before a segment is replaced. */
+  rewriteStarted(): void {
+    this.#isCompacting = true;
+  }
+
+  /** As `rewriteStarted`, for a run that may drop tombstones and markers. */
   compactionStarted(): void {
     const { segments, config } = this.#log;
-    this.#isCompacting = true;
+    this.rewriteStarted();
     this.compactedWith([{
       endOffset: segments.active.baseOffset,
       retentionMs: Math.min(

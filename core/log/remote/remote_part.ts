@@ -61,6 +61,10 @@ const AS_TOTAL = -2;
 export const TIMESTAMP_READS_MAX = 4;
 
 export class RemotePart {
+  /** While above 0, no upload starts, because an erasure may be rewriting the segment. */
+  uploadHoldCount = 0;
+  /** The end offset of the upload in progress; 0 if there is none. */
+  uploadEndOffset = 0;
   readonly #options: RemotePartOptions;
   /** Changes of the checkpoint, and truncations, run one at a time. */
   readonly #jobs = new Serial();

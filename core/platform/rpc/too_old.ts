@@ -72,6 +72,8 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   ListDeletedTopics: "list deleted topics",
   UndeleteTopic: "undelete topics",
   PurgeDeletedTopics: "purge deleted topics",
+  EraseRecords: "erase records",
+  AppendErasureTombstones: "erase records",
   PurgeSetAsideLogs: "delete logs that are set aside",
   ReadMbeans: "report its metrics to a client",
   MirrorPartitions: "keep the offsets of a mirror's records",

@@ -18,6 +18,7 @@ export * from "../../platform/wire/kafka/messages/begin_quorum_epoch.ts";
 export * from "../../platform/wire/kafka/messages/broker_heartbeat.ts";
 export * from "../../platform/wire/kafka/messages/broker_registration.ts";
 export * from "../../platform/wire/kafka/messages/compact_partitions.ts";
+export * from "../../platform/wire/kafka/messages/erasure.ts";
 export * from "../../platform/wire/kafka/messages/consumer_group_describe.ts";
 export * from "../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
 export * from "../../platform/wire/kafka/messages/controlled_shutdown.ts";

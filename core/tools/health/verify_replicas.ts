@@ -7,6 +7,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   checkReplicas,
   describeFault,
+  describeUnerased,
 } from "../../replication/replicas/compare/check_replicas.ts";
 import {
   type BrokerCalls,
@@ -82,6 +83,7 @@ export async function verifyReplicas(
         outcome(index)
       })`
     ),
+    ...describeUnerased(result),
     ...skippedReplicas.map((id) =>
       `broker ${id} is Apache Kafka, and cannot be compared`
     ),
@@ -90,7 +92,9 @@ export async function verifyReplicas(
     ),
   ];
   const isRebuilding = obstacles.every((each) => each === null);
-  const state = faults.length > 0
+  const state = result.unerased.size > 0
+    ? "bad"
+    : faults.length > 0
     ? (isRebuilding ? "rebuilding" : "bad")
     : findings.length > 0
     ? "partial"

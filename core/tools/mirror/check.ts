@@ -4,12 +4,22 @@
 //
 // The two clusters compact at different times, so in a compacted topic either may lack a
 // tombstone, or a record whose key appears again later. Both keep deleting records during the check.
+// Either may also lack a record that `kq topic erase` has removed there.
 
 import { decodeLatin1, NO_BYTES } from "../../platform/base/bytes.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 import type { RecordChunk } from "../../client/consumer/fetched_data.ts";
 import type { Record } from "../../platform/record/record.ts";
-import { type Place, recordsFrom } from "../../client/batches/fetch_batches.ts";
+import { splitBatches } from "../../client/batches/batch_views.ts";
+import {
+  batchBaseOffset,
+  decodeBatch,
+} from "../../platform/record/record_batch.ts";
+import {
+  fetchAt,
+  type Place,
+  recordsFrom,
+} from "../../client/batches/fetch_batches.ts";
 import type { Found } from "./offsets/offset_map.ts";
 import { differenceOf } from "../transfer/same_record.ts";
 import type { MirroredTopic } from "./mirrored_topic.ts";
@@ -27,7 +37,7 @@ export interface Verdict extends Span {
   /** How many records were found equal, and a checksum of their keys and values. */
   readonly equal: number;
   readonly checksum: number;
-  /** Records that retention or compaction has left on only one side. */
+  /** Records that retention, compaction or an erasure has left on only one side. */
   readonly skipped: number;
   /** Whether records were skipped because their offsets in the mirror topic are unknown. */
   readonly isInexact: boolean;
@@ -133,6 +143,12 @@ async function checkOnce(
     isCompacted: isCompacted(mirrored.original!.settings) ||
       isCompacted(mirrored.copy!.settings),
     keepsTimes: keepsOffsets,
+    isErasedInCopy: (offset) => isErased(target, { ...there, offset }),
+    isErasedAtSource: async (offset) => {
+      const found = translation.atSource(offset);
+      return found?.isExact === true &&
+        await isErased(source, { ...here, offset: found.offset });
+    },
   });
   const originals = recordsFrom(
     source.cluster,
@@ -165,6 +181,14 @@ async function checkOnce(
   };
 }
 
+/** Whether a batch spans an offset without having its record. A loss leaves no such batch. */
+async function isErased({ cluster }: Admin, place: Place): Promise<boolean> {
+  const { bytes } = await fetchAt(cluster, place, { maxBytes: 1 });
+  const [batch] = splitBatches(bytes);
+  return batch !== undefined && batchBaseOffset(batch) <= place.offset &&
+    decodeBatch(batch).every(({ offset }) => offset !== place.offset);
+}
+
 interface ComparisonOptions {
   readonly copies: Walk;
   readonly copyStart: number;
@@ -173,6 +197,9 @@ interface ComparisonOptions {
   readonly isAligned: boolean;
   readonly isCompacted: boolean;
   readonly keepsTimes: boolean;
+  /** Both take an offset of the mirror topic. */
+  readonly isErasedInCopy: (offset: number) => Promise<boolean>;
+  readonly isErasedAtSource: (offset: number) => Promise<boolean>;
 }
 
 class Comparison {
@@ -254,6 +281,12 @@ class Comparison {
     this.#isAligned = true;
     const copy = await copies.peek();
     if (copy === undefined || copy.offset !== (place ?? copy.offset)) {
+      if (
+        !isCompacted && place !== null &&
+        await this.#options.isErasedInCopy(place)
+      ) {
+        return this.#skip();
+      }
       if (!isCompacted) return `the mirror topic lacks offset ${record.offset}`;
       if (record.value !== null) {
         this.#lacking.set(keyOf(record), record.offset);
@@ -283,6 +316,10 @@ class Comparison {
       copies.step()
     ) {
       if (this.#isAligned && !isCompacted) {
+        if (await this.#options.isErasedAtSource(copy.offset)) {
+          this.skipped++;
+          continue;
+        }
         return `the source lacks the mirror topic's offset ${copy.offset}`;
       }
       this.#supersede(copy);

@@ -15,6 +15,7 @@ export const KCAT_READ_FLAGS =
 export interface ShellBench extends AsyncDisposable {
   readonly work: string;
   readonly address: string;
+  readonly broker: { readonly port: number; readonly pid: number };
   /** Runs a line in bash with `$KQ` and `$WORK`. @throws If it fails, or prints another number of lines. */
   run(
     line: string,
@@ -59,6 +60,7 @@ export async function shellBench(
   const bench: ShellBench = {
     work,
     address,
+    broker: { port, pid: broker.process.pid },
     async run(line, lineCount) {
       const { stdout, ms } = await timed("env", [
         `KQ=${kq}`,

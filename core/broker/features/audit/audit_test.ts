@@ -522,6 +522,21 @@ Deno.test("aborts, compactions, backup claims and denied undeletes are audited, 
     ]);
   }));
 
+Deno.test("an erasure is audited with its counts, and without its data or condition", () =>
+  withTenants(1, ENABLED, async (world) => {
+    await world.must("admin", "topic create t -c cleanup.policy=compact");
+    await world.must("admin", "produce t --key ada", "private\nprivate\n");
+    await world.must("admin", "topic erase t --key ada --dry-run");
+    await world.must("admin", "topic erase t --key ada --grep private --yes");
+    const events = await eventsOf(world);
+    deepEqual(
+      events.filter(({ action }) => action === "records.erase")
+        .map(({ resource, after }) => [resource, after]),
+      [["t", { 0: "1 tombstone" }], ["t", { 0: "2 records" }]],
+    );
+    equal(/ada|private/.test(JSON.stringify(events)), false);
+  }));
+
 Deno.test("a deletion that the broker's setting forbids is audited with its topic", () =>
   withTenants(
     1,

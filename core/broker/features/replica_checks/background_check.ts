@@ -5,7 +5,10 @@ import { stackOf } from "../../../platform/logging/logger.ts";
 import { MINUTE_MS } from "../../../platform/base/units.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { checkReplicas } from "../../../replication/replicas/compare/check_replicas.ts";
+import {
+  checkReplicas,
+  describeUnerased,
+} from "../../../replication/replicas/compare/check_replicas.ts";
 import {
   type BrokerCalls,
   remoteChecksums,
@@ -119,6 +122,9 @@ export class BackgroundCheck {
       ({ isTie }) => isTie ? NO_MAJORITY : null,
     );
     if (onlyOffset !== undefined) return;
+    for (const line of describeUnerased(result)) {
+      this.#broker.logger(`${topic}-${partitionIndex}: ${line}`);
+    }
     this.checkedPartitionCount++;
     // After a rebuild, the next poll checks the new replica, and continues with the next
     // bad one.

@@ -352,13 +352,23 @@ export class TieredPartition implements ReadTarget {
   }
 
   async #copyNext(pass: LeaderPass): Promise<boolean> {
-    const { log, catalog, metrics, host } = pass;
+    const { log } = pass;
     if (!log.config["remote.storage.enable"]) return false;
     await this.#context.describe(log);
     pass.check();
     const [segment] = this.#dueSegments(log);
     if (segment === undefined || blockerOf(log) !== null) return false;
     if (endOf(log, segment) > log.lastStableOffset) return false;
+    if (log.remote.uploadHoldCount > 0) return false;
+    log.remote.uploadEndOffset = endOf(log, segment);
+    await this.#copy(pass, segment).finally(() =>
+      log.remote.uploadEndOffset = 0
+    );
+    return true;
+  }
+
+  async #copy(pass: LeaderPass, segment: Segment): Promise<void> {
+    const { log, catalog, metrics, host } = pass;
     const copied = this.#copied!;
     const baseOffset = Math.max(copied.endOffset, log.logStartOffset);
     const nextEpoch = log.leaderEpochs.entries
@@ -393,7 +403,6 @@ export class TieredPartition implements ReadTarget {
     copied.endOffset = remote.endOffset;
     metrics.copyBytes.count += remote.sizeBytes;
     this.#progressMs = host.clock.monotonicMs();
-    return true;
   }
 
   async #deleteLocal(log: PartitionLog): Promise<void> {

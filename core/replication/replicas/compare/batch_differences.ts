@@ -62,6 +62,24 @@ export function firstMissing(
   )?.baseOffset ?? null;
 }
 
+/** The first batch in which `own` has records that an erasure has removed from `other`. */
+export function firstUnerased(
+  own: LogChecksums,
+  other: LogChecksums,
+): number | null {
+  if (own.isCompacted || other.isCompacted) return null;
+  const startOffset = Math.max(own.logStartOffset, other.logStartOffset);
+  const erased = new Map(
+    other.batches.filter(({ removedCount }) => removedCount > 0)
+      .map((batch) => [batch.baseOffset, batch]),
+  );
+  return own.batches.find(({ baseOffset, crc, removedCount }) => {
+    const found = erased.get(baseOffset);
+    return found !== undefined && baseOffset >= startOffset &&
+      found.crc !== crc && found.removedCount > removedCount;
+  })?.baseOffset ?? null;
+}
+
 /** Whether replicas have exactly the same batches before an offset. */
 export function areIdentical(
   logs: readonly LogChecksums[],

@@ -12,6 +12,7 @@ import {
   firstConflict,
   firstMissing,
   firstRecordConflict,
+  firstUnerased,
 } from "./batch_differences.ts";
 import { compareKeys, type Disagreement } from "./compare_keys.ts";
 
@@ -32,6 +33,8 @@ export interface CheckResult {
   readonly goodReplicas: readonly number[];
   /** Those on Apache Kafka or an older kq, which cannot be compared. */
   readonly skippedReplicas: readonly number[];
+  /** By broker id, the first batch with records that another replica has erased. A rebuild could spread them, so it is no fault. */
+  readonly unerased: ReadonlyMap<number, number>;
   /** Of all replicas together. */
   readonly readBytes: number;
 }
@@ -63,11 +66,19 @@ export function describeFault(
   }
 }
 
+/** One line for each replica of `CheckResult.unerased`. */
+export function describeUnerased({ unerased }: CheckResult): string[] {
+  return [...unerased].map(([id, offset]) =>
+    `the replica on broker ${id} has records in the batch at offset ${offset} that another replica has erased (repeat kq topic erase)`
+  );
+}
+
 /** Checks up to the lowest high watermark at the start. @throws As `read`. */
 export async function checkReplicas(
   { replicas, read, pace, onlyOffset }: CheckOptions,
 ): Promise<CheckResult> {
   const faults: ReplicaFault[] = [];
+  const unerased = new Map<number, number>();
   let good = replicas;
   let readBytes = 0;
   const readAll = async (
@@ -110,6 +121,13 @@ export async function checkReplicas(
     const nextOffset = Math.min(...good.map((id) => logs.get(id)!.endOffset));
     if (nextOffset <= startOffset) break;
     const compared = good.map((id) => logs.get(id)!);
+    compared.forEach((log, index) => {
+      const [offset] = compared.flatMap((other) =>
+        other === log ? [] : firstUnerased(log, other) ?? []
+      );
+      if (offset === undefined || unerased.has(good[index])) return;
+      unerased.set(good[index], offset);
+    });
     if (
       compared.some((log) => log.isCompacted) &&
       !areIdentical(compared, nextOffset)
@@ -133,7 +151,7 @@ export async function checkReplicas(
       );
     }
   }
-  return { faults, goodReplicas: good, skippedReplicas, readBytes };
+  return { faults, goodReplicas: good, skippedReplicas, unerased, readBytes };
 }
 
 /** The meaning that most replicas have wins: a missing value may have been deleted, or lost. */

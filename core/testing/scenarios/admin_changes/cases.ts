@@ -1,5 +1,6 @@
 // A case for each changing API: a random request, and what it does to the model.
 
+import { NO_TOPIC_ID } from "../../../client/metadata.ts";
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import {
   formatScramCredential,
@@ -378,6 +379,21 @@ const PERMISSION_BODIES: { readonly [api in ApiName]?: object } = {
     dirs: [{ path: "/none", topics: [{ name: "other", partitions: [0] }] }],
   },
   PurgeSetAsideLogs: { topics: ["other"], folders: [], validateOnly: false },
+  EraseRecords: {
+    topic: "other",
+    topicId: NO_TOPIC_ID,
+    jobId: 0,
+    validateOnly: false,
+    isRecheck: false,
+    partitions: [],
+  },
+  AppendErasureTombstones: {
+    topic: "other",
+    topicId: NO_TOPIC_ID,
+    partitionIndex: 0,
+    readEndOffset: 0,
+    keys: [],
+  },
   ReportBadReplica: {
     topic: "other",
     partitionIndex: 0,

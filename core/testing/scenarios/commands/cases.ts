@@ -94,6 +94,7 @@ export const CASES: readonly CommandCase[] = [
     effect: RECORDS,
   },
   { line: "topic purge $T --before 2 --yes", effect: RECORDS },
+  { line: "topic erase $T --grep b --yes", effect: RECORDS },
   {
     line:
       "topic plan -t 1MB/s --produce-rate 1MB/s --consume-rate 1MB/s --broker-count 4",

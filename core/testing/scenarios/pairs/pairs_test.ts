@@ -29,6 +29,7 @@ const ROW_OF_FEATURE: Record<string, State | null> = {
   audit: null,
   backup_claims: null,
   console: null,
+  erasure: null,
   events: null,
   faults: null,
   group_progress: null,

@@ -186,7 +186,7 @@ async function readFingerprints({ cluster }: Admin) {
   };
 }
 
-function clusterRegistry({ cluster }: Admin): ClaimRegistry {
+export function clusterRegistry({ cluster }: Admin): ClaimRegistry {
   return {
     async read() {
       try {

@@ -46,6 +46,7 @@ export const readBatchChecksumsResponse = message({
         leaderEpoch: "int32",
         crc: "int32",
         isRewritten: "bool",
+        removedCount: { type: "int32", tag: 0 },
       },
     },
     decidedEndOffset: { type: "int64", tag: 0, default: -1 },

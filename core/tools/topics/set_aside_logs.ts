@@ -1,16 +1,13 @@
 // Deletes the logs that one kq broker has set aside.
 
-import type { Admin } from "../../core/client/admin.ts";
-import { exchange } from "../../core/platform/rpc/exchange.ts";
-import {
-  ErrorCode,
-  KafkaError,
-} from "../../core/platform/wire/kafka/errors.ts";
+import type { Admin } from "../../client/admin.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   purgeSetAsideLogsRequest,
   purgeSetAsideLogsResponse,
-} from "../../core/platform/wire/kafka/messages/trash.ts";
-import type { Infer } from "../../core/platform/wire/kafka/schema.ts";
+} from "../../platform/wire/kafka/messages/trash.ts";
+import type { Infer } from "../../platform/wire/kafka/schema.ts";
 
 const PURGE = exchange(purgeSetAsideLogsRequest, purgeSetAsideLogsResponse);
 
