@@ -15,6 +15,9 @@ const TOKEN_KEY = "kq-token";
 /** Dispatched on the window after a login or logout, or when the session ends. */
 export const SESSION_CHANGED = "kq-session-changed";
 
+/** The `detail` of that event, if the tab has dropped its session. */
+export type SessionEnd = "logout" | "rejected";
+
 /** The broker, or a proxy in front of it, has not delivered a result. The command may have run. */
 export class NoResponseError extends Error {}
 
@@ -42,13 +45,15 @@ export async function logIn(
     ? `Bearer ${secret.trim()}`
     : `Basic ${btoa(String.fromCharCode(...pair))}`;
   const response = await ask("session", { method: "POST" }, proof);
-  keepSession((await response.json()).authorization);
+  localStorage.removeItem(TOKEN_KEY);
+  sessionStorage.setItem(SESSION_KEY, (await response.json()).authorization);
+  dispatchEvent(new Event(SESSION_CHANGED));
 }
 
-export async function logOut(): Promise<void> {
+export function logOut(): void {
   // An unresponsive broker must not keep the tab logged in.
-  await ask("session", { method: "DELETE" }).catch(() => {});
-  keepSession(null);
+  ask("session", { method: "DELETE", keepalive: true }).catch(() => {});
+  endSession("logout");
 }
 
 /**
@@ -92,23 +97,27 @@ async function ask(
   init: RequestInit,
   proof?: string,
 ): Promise<Response> {
-  const authorization = proof ?? sessionStorage.getItem(SESSION_KEY) ??
-    localStorage.getItem(TOKEN_KEY);
+  const authorization = proof ?? storedProof();
   const headers = { "x-kq": "1", ...authorization && { authorization } };
   const response = await fetch(`api/${path}`, { ...init, headers }).catch(
     noResponse,
   );
   if (response.ok) return response;
-  if (response.status === 401 && authorization && !proof) keepSession(null);
+  // The response may be to a request of an earlier session.
+  const isCurrent = authorization !== null && authorization === storedProof();
+  if (response.status === 401 && isCurrent) endSession("rejected");
   const text = (await response.text()).trim();
   throw response.status >= 500 ? new NoResponseError(text) : new Error(text);
 }
 
-function keepSession(authorization: string | null): void {
+function storedProof(): string | null {
+  return sessionStorage.getItem(SESSION_KEY) ?? localStorage.getItem(TOKEN_KEY);
+}
+
+function endSession(detail: SessionEnd): void {
   localStorage.removeItem(TOKEN_KEY);
-  if (authorization === null) sessionStorage.removeItem(SESSION_KEY);
-  else sessionStorage.setItem(SESSION_KEY, authorization);
-  dispatchEvent(new Event(SESSION_CHANGED));
+  sessionStorage.removeItem(SESSION_KEY);
+  dispatchEvent(new CustomEvent(SESSION_CHANGED, { detail }));
 }
 
 function noResponse(): never {

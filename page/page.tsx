@@ -3,7 +3,13 @@
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { SessionInfo } from "../core/broker/features/console/call.ts";
-import { logOut, SESSION_CHANGED, sessionInfo, takeToken } from "./api.ts";
+import {
+  logOut,
+  SESSION_CHANGED,
+  type SessionEnd,
+  sessionInfo,
+  takeToken,
+} from "./api.ts";
 import { visible } from "./format.ts";
 import { Badge } from "./parts/basics.tsx";
 import { link, usePlace } from "./place.ts";
@@ -19,6 +25,7 @@ import { VisitContext } from "./visit.ts";
 import { useCall } from "./use_call.ts";
 import { Events } from "./screens/events.tsx";
 import { Clients } from "./screens/clients.tsx";
+import { NewPasswords } from "./parts/passwords.tsx";
 
 const SCREENS = Object.entries({
   Overview,
@@ -35,7 +42,7 @@ const SCREENS = Object.entries({
 const RETRY_MS = 5000;
 
 function Page() {
-  const session = useSession();
+  const { session, end } = useSession();
   const { screen, params } = usePlace();
   const [title, Screen] =
     SCREENS.find(([title]) => title.toLowerCase() === screen) ?? SCREENS[0];
@@ -69,7 +76,7 @@ function Page() {
       </header>
       <main>
         {visit === null || screen === "login"
-          ? <Login logins={logins} />
+          ? <Login logins={logins} hasEnded={end === "rejected"} />
           : <Screen key={`${visit.user} ${params.name}`} params={params} />}
       </main>
       <footer>
@@ -110,21 +117,48 @@ function ClusterName() {
   return <strong title={name}>{name}</strong>;
 }
 
-function useSession(): SessionInfo | Error | null {
+function useSession(): {
+  session: SessionInfo | Error | null;
+  end: SessionEnd | undefined;
+} {
   const [session, setSession] = useState<SessionInfo | Error | null>(null);
+  const [end, setEnd] = useState<SessionEnd | undefined>(undefined);
   useLayoutEffect(() => {
-    const ask = (): void =>
-      void sessionInfo().then(setSession, (error) => {
-        setSession(error);
-        setTimeout(ask, RETRY_MS);
+    let round = 0;
+    const ask = (): void => {
+      const own = ++round;
+      sessionInfo().catch((error: Error) => error).then((found) => {
+        if (own !== round) return;
+        setSession(found);
+        if (found instanceof Error) setTimeout(ask, RETRY_MS);
       });
+    };
+    const onChange = (event: Event): void => {
+      const { detail } = event as CustomEvent<SessionEnd | undefined>;
+      setEnd(detail);
+      // The user's data leaves the screen without a response from the broker.
+      if (detail) {
+        setSession((before) =>
+          before && "logins" in before && before.logins.length > 0
+            ? { ...before, visit: null }
+            : null
+        );
+      }
+      ask();
+    };
     ask();
-    addEventListener(SESSION_CHANGED, ask);
-    return () => removeEventListener(SESSION_CHANGED, ask);
+    addEventListener(SESSION_CHANGED, onChange);
+    return () => removeEventListener(SESSION_CHANGED, onChange);
   }, []);
-  return session;
+  return { session, end };
 }
 
 takeToken();
 addEventListener("hashchange", takeToken);
-render(<Page />, document.getElementById("page")!);
+render(
+  <>
+    <NewPasswords />
+    <Page />
+  </>,
+  document.getElementById("page")!,
+);

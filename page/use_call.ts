@@ -1,7 +1,8 @@
 // The output of a command as the state of a screen.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Call } from "../core/platform/base/command_call.ts";
+import type { Call, CallFlags } from "../core/platform/base/command_call.ts";
+import type { Preview } from "../core/platform/base/preview.ts";
 import { NoResponseError, run } from "./api.ts";
 import { moment } from "./format.ts";
 
@@ -15,11 +16,16 @@ export interface Output<T> {
   readonly exitCode: number | null;
   /** The calls that reverse a change. */
   readonly undo?: readonly Call[];
+  /** These three are as in the last `CallEvent`. */
+  readonly preview?: Preview;
+  readonly isOutdated?: boolean;
+  readonly namedFlags?: CallFlags;
   /** When the command began; for `tail`, when the broker last sent data. */
   readonly asOfMs?: number;
   /** True while the next response is overdue. */
   readonly isStale?: boolean;
-  /** When the last row arrived. */
+  /** When this command's first and last row arrived. */
+  readonly firstRowMs?: number;
   readonly lastRowMs?: number;
   /** True if no row has arrived since the last note. */
   readonly endsWithNote?: boolean;
@@ -43,7 +49,7 @@ export interface Called<T> extends Output<T> {
  */
 type Mode = "again" | "minutely" | "once" | "tail";
 
-const NOTHING: Output<never> = {
+export const NOTHING: Output<never> = {
   rows: [],
   lines: [],
   notes: [],
@@ -91,8 +97,12 @@ export function useCall<T>(
   };
 }
 
-export function runToEnd(call: Call): Promise<Output<unknown>> {
-  return collect(call, new AbortController().signal, () => {});
+/** Leaving the screen does not stop the command. */
+export function runToEnd<T>(
+  call: Call,
+  showPart: (output: Output<T>) => void = () => {},
+): Promise<Output<T>> {
+  return collect(call, new AbortController().signal, showPart);
 }
 
 async function repeat<T>(
@@ -126,26 +136,64 @@ async function repeat<T>(
   }
 }
 
-/** Restarts a command that never ends by itself, and notes the gap in its output. */
+/** A time for which a live view may lack records. */
+interface Gap {
+  readonly fromMs: number;
+  readonly toMs?: number;
+}
+
+function gapWarning({ fromMs, toMs }: Gap): string {
+  const time = toMs === undefined
+    ? `after ${moment(fromMs)}`
+    : `between ${moment(fromMs)} and ${moment(toMs)}`;
+  return `warning: the live view was interrupted; records written ${time} may be missing`;
+}
+
+/** Restarts a command that never ends by itself, and notes each gap in its output. */
 async function follow<T>(
   call: Call,
   signal: AbortSignal,
   show: (output: Output<T>) => void,
 ): Promise<void> {
-  const firstMs = Date.now();
   let earlier: Output<T> = NOTHING;
-  let gap: string | undefined;
+  // The cluster may have been unreachable long before the command gave up, and a new command
+  // begins at a moment that only its first record shows.
+  let completeUntilMs = Date.now();
+  let gaps: readonly Gap[] = [];
+  const withGaps = (output: Output<T>): Output<T> => {
+    gaps = gaps.map(({ fromMs, toMs = output.firstRowMs }) => ({
+      fromMs,
+      toMs,
+    }));
+    return {
+      ...output,
+      notes: [...gaps.map(gapWarning), ...output.notes],
+      endsWithNote: output.endsWithNote || gaps.some(({ toMs }) => !toMs),
+    };
+  };
   for (;;) {
     const startMs = performance.now();
-    const output = await collect(call, signal, show, earlier);
+    const output = await collect<T>(
+      call,
+      signal,
+      (part) => show(withGaps(part)),
+      earlier,
+    );
     // A command that fails at once, such as for a permission, would fail again.
     const isOutage = output.isLost || performance.now() - startMs > EVERY_MS;
-    if (output.exitCode === 0 || !isOutage) return show(output);
-    // The cluster may have been unreachable long before the command gave up.
-    gap ??= "warning: the live view was interrupted; records written after " +
-      `${moment(output.lastRowMs ?? firstMs)} may be missing`;
-    earlier = { ...output, notes: [gap] };
-    show({ ...output, exitCode: null, isStale: true });
+    const last = withGaps(output);
+    if (output.exitCode === 0 || !isOutage) return show(last);
+    completeUntilMs = output.lastRowMs ?? completeUntilMs;
+    if (gaps.every(({ toMs }) => toMs)) {
+      gaps = [...gaps, { fromMs: completeUntilMs }];
+    }
+    earlier = { ...output, notes: [] };
+    show(withGaps({
+      ...output,
+      firstRowMs: undefined,
+      exitCode: null,
+      isStale: true,
+    }));
     await new Promise((done) => {
       setTimeout(done, EVERY_MS);
       signal.addEventListener("abort", done, { once: true });
@@ -162,23 +210,26 @@ async function collect<T>(
 ): Promise<Output<T>> {
   const earlier = tailOf ?? NOTHING;
   const rows: T[] = [...earlier.rows];
-  const lines = [...earlier.lines], notes = [...earlier.notes];
+  const lines = [...earlier.lines];
+  let notes = [...earlier.notes];
   const startMs = Date.now();
-  let heardMs: number | undefined, lastRowMs: number | undefined;
+  let heardMs: number | undefined;
+  let firstRowMs: number | undefined, lastRowMs: number | undefined;
   let endsWithNote = notes.length > 0;
   let isStale = false, isLost = false;
   let exitCode: number | null = null;
-  let undo: readonly Call[] | undefined;
+  let end: Partial<Output<T>> = {};
   let size = lines.reduce((total, line) => total + line.length, 0);
   let hasNews = false;
   const output = () => ({
+    ...end,
     rows: [...rows],
     lines: [...lines],
     notes: [...notes],
     exitCode,
-    undo,
     asOfMs: tailOf ? heardMs ?? tailOf.asOfMs : startMs,
     isStale: isStale && exitCode === null,
+    firstRowMs,
     lastRowMs,
     endsWithNote,
     isStopped: signal.aborted,
@@ -193,7 +244,12 @@ async function collect<T>(
   const add = (line: string) => {
     rows.push(JSON.parse(line));
     lines.push(line);
+    firstRowMs ??= heardMs;
     lastRowMs = heardMs;
+    // A record shows that the wait has ended.
+    if (tailOf && endsWithNote) {
+      notes = notes.filter((note) => !note.startsWith("waiting"));
+    }
     size += line.length;
     while (tailOf && (rows.length > TAIL_ROWS || size > CHARACTERS_MAX)) {
       rows.shift();
@@ -212,7 +268,7 @@ async function collect<T>(
     for await (const event of run(call, signal, onData)) {
       if ("out" in event) add(event.out);
       else if ("err" in event) notes.push(event.err.trim());
-      else ({ exitCode, undo, isLost = false } = event);
+      else ({ exitCode, isLost = false } = end = event);
       endsWithNote = !("out" in event);
       hasNews = true;
     }

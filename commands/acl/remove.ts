@@ -36,6 +36,7 @@ import {
   undoOf,
 } from "../../core/tools/change/undo.ts";
 import { aclUndo } from "../../core/tools/access/acl_undo.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
 
 export default command({
   details: `
@@ -66,6 +67,7 @@ export default command({
     },
     ...dryRunFlags,
     ...undoFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -114,7 +116,8 @@ export default command({
       }
       const found = matches.flat();
       if (found.length === 0) context.note("No matching ACL");
-      const harms = flags.force
+      // The harm is part of the state that --expect names.
+      const harms = flags.force && flags.expect === undefined
         ? []
         : await openedResourceHarms(context, admin, {
           removed: found,
@@ -125,6 +128,10 @@ export default command({
         ? `Remove the ACL "${ruleText(found[0])}"?`
         : `Remove ${found.length} ACLs?`;
       const removed = await runChange(context, admin, flags, {
+        state: () => ({
+          subject: `the ACLs of ${principalOf(who)}`,
+          facts: found.map(ruleText).sort(),
+        }),
         undo: () =>
           joinUndos(
             found.map((entry) =>

@@ -1,16 +1,13 @@
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
-import { generateKeyPairSync, sign } from "node:crypto";
-import {
-  encodeBase64,
-  encodeBase64Url,
-  encodeUtf8,
-} from "../../core/platform/base/bytes.ts";
+import { encodeBase64, encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { Call } from "../../core/platform/base/command_call.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { askHttp, requestBytes } from "../../core/testing/http_client.ts";
 import {
+  oauthSettings,
   PASSWORDS,
   startSecuredConsole,
+  tokenIssuer,
 } from "../../core/testing/fixtures/secured_console.ts";
 
 type Lines = Record<string, string>;
@@ -26,40 +23,14 @@ const reading = (topic: string): Call => ({
   flags: { "until-end": true },
 });
 
-/** Issues a token for alice, and writes its verification key to a file. */
-function issueToken(keysPath: string): string {
-  const { publicKey, privateKey } = generateKeyPairSync("ed25519");
-  Deno.writeTextFileSync(
-    keysPath,
-    JSON.stringify({
-      keys: [{ ...publicKey.export({ format: "jwk" }), kid: "k" }],
-    }),
-  );
-  const iat = Math.floor(Date.now() / 1000);
-  const signed = [{ alg: "EdDSA", kid: "k" }, {
-    sub: "alice",
-    aud: "kq",
-    iss: "ours",
-    iat,
-    exp: iat + 3600,
-  }]
-    .map((part) => encodeBase64Url(encodeUtf8(JSON.stringify(part)))).join(".");
-  return `${signed}.${
-    encodeBase64Url(new Uint8Array(sign(null, encodeUtf8(signed), privateKey)))
-  }`;
-}
-
 Deno.test("the console of a broker with TLS, authentication and ACLs", async ({ step }) => {
   const folder = await Deno.makeTempDir({ prefix: "kq-test-" });
-  const token = issueToken(`${folder}/keys.json`);
+  const token = tokenIssuer(folder)(3600);
   const { broker, httpsPort, localPort, kq } = await startSecuredConsole(
     folder,
     [
       "http.console=write",
-      "listener.name.sasl_ssl.sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN,OAUTHBEARER",
-      `sasl.oauthbearer.jwks.endpoint.url=file://${folder}/keys.json`,
-      "sasl.oauthbearer.expected.audience=kq",
-      "sasl.oauthbearer.expected.issuer=ours",
+      ...oauthSettings(folder),
     ],
   );
   const { net } = denoHost();

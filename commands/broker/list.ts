@@ -1,6 +1,6 @@
 // kq broker list
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   listingFlags,
@@ -26,7 +26,12 @@ import {
   markedBrokers,
   MARKS_MBEAN,
 } from "../../core/tools/brokers/broker_marks.ts";
-import { readFencedIds } from "../../core/tools/reassignment/broker_status.ts";
+import { readFencedBrokers } from "../../core/tools/brokers/fenced_brokers.ts";
+import { scaledLimitMs } from "../../core/tools/connection/time_limits.ts";
+import { isNetworkFailure } from "../../core/client/client_error.ts";
+import { notChecked } from "../../core/tools/cli/check_result.ts";
+
+const QUORUM_TIMEOUT_MS = 3000;
 
 export default command({
   details: `
@@ -58,7 +63,7 @@ export default command({
       async (admin) => {
         await noteIfHidden(context, admin, "topics");
         const fencedIds = isTable || flags.all
-          ? await readFencedIds(admin) ?? []
+          ? await registeredOfflineIds(context, admin)
           : [];
         return await brokerRows(admin, nowMs, fencedIds);
       },
@@ -124,6 +129,28 @@ export default command({
   },
 });
 
+/** Only the metadata quorum knows them. The other rows must not depend on it. */
+async function registeredOfflineIds(
+  context: CommandContext,
+  admin: Admin,
+): Promise<number[]> {
+  const { cluster } = admin;
+  await cluster.ensureNodes(cluster.deadline());
+  try {
+    const timeoutMs = scaledLimitMs(cluster, QUORUM_TIMEOUT_MS);
+    return (await readFencedBrokers(admin, timeoutMs) ?? []).map(({ id }) =>
+      id
+    );
+  } catch (error) {
+    if (!isNetworkFailure(error)) throw error;
+    context.notChecked(notChecked(
+      "for offline brokers without replicas",
+      "the metadata quorum does not respond (kq cluster health)",
+    ));
+    return [];
+  }
+}
+
 function stateText(row: BrokerRow, showsAll: boolean): string {
   return [
     row.state,
@@ -174,6 +201,7 @@ async function brokerRows(
         : id === controllerId
         ? "controller"
         : "up",
+      isResponding: reported !== undefined && !reported.error,
       isInMaintenance: maintenance.includes(id),
       isDrained: drained.includes(id),
       isRemoved: removed.includes(id),

@@ -9,22 +9,23 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { printDocument } from "../../core/tools/cli/formats/rows.ts";
+import { printable, printDocument } from "../../core/tools/cli/formats/rows.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
-import { bootstrapProblems } from "../../core/tools/connection/bootstrap_clusters.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   type ClusterHealth,
-  clusterHealth,
   toleranceLines,
   unreplicatedWarnings,
 } from "../../core/tools/health/cluster_health.ts";
-import { furtherChecks } from "../../core/tools/health/health_checks.ts";
+import { judgeCluster, type Verdict } from "../../core/tools/health/verdict.ts";
+import { stuckGroups } from "../../core/tools/health/stuck_groups.ts";
+import type { Admin } from "../../core/client/admin.ts";
+import type { Host } from "../../core/platform/host/host.ts";
+import { counted } from "../../core/platform/base/counted.ts";
 import { maintenanceLine } from "../../core/tools/brokers/broker_marks.ts";
 import { demotionLine } from "../../core/tools/health/link_health.ts";
 import { colored } from "../../core/tools/cli/formats/color.ts";
-import { brokerReports } from "../../core/tools/brokers/connections.ts";
-import { reportChecks } from "../../core/tools/cli/check_result.ts";
+import { problemsIn, reportChecks } from "../../core/tools/cli/check_result.ts";
 import { throughTunnel } from "../../core/tools/connection/tunneled_host.ts";
 
 export default command({
@@ -36,10 +37,18 @@ export default command({
     bad replica. Also prints how many more failures of nodes, and of racks or machines, the cluster
     survives.
 
+    The verdict is "healthy", "unavailable" if there is no quorum or some writes fail, and otherwise
+    "degraded". JSON has it as "status", which is "unknown" if ACLs hide topics from the user.
+
     A check that cannot run is listed as not checked, and does not change the exit code.`,
   args: [],
   flags: {
     json: { kind: "switch", doc: "Same as -o json" },
+    groups: {
+      kind: "switch",
+      doc:
+        "Also list the groups that are stuck; they do not change the verdict",
+    },
     ...checkFlags,
     ...outputFlags,
     ...connectionFlags,
@@ -51,49 +60,38 @@ export default command({
   },
   examples: ["kq cluster health", "kq cluster health --json"],
   run: async (context, { flags }) => {
-    const health = await withAdmin(context, flags, async (admin) => {
-      const health = await clusterHealth(admin).catch(explainSilence);
-      const problems = [...await bootstrapProblems(admin), ...health.problems];
-      reportChecks(context, health.notChecked);
-      if (problems.length > 0) return { ...health, problems };
-      const { warnings, stalledThreads, notChecked } = await brokerReports(
-        admin.cluster,
-        health.reportingBrokers,
-      );
-      for (const line of warnings) context.note(`warning: ${line}`);
-      reportChecks(context, notChecked);
-      if (stalledThreads.length > 0) {
-        return { ...health, problems: stalledThreads };
-      }
-      const host = throughTunnel(context.host, admin.cluster.settings.tunnel);
-      const dataProblems = reportChecks(
-        context,
-        await furtherChecks(host, admin, health),
-      );
-      if (dataProblems.length === 0) return health;
-      const { toleranceWithEnsemble } = await import(
-        "../../core/tools/health/ensemble_health.ts"
-      );
-      const tolerance = await toleranceWithEnsemble(
-        host,
-        admin,
-        health,
-      );
-      return { ...health, dataProblems, tolerance };
-    });
-    for (const line of [...health.caveats, ...unreplicatedWarnings(health)]) {
-      context.note(`warning: ${line}`);
-    }
-    const problems = [...health.problems, ...health.dataProblems];
+    const { verdict, stuck } = await withAdmin(
+      context,
+      flags,
+      async (admin) => {
+        const host = throughTunnel(context.host, admin.cluster.settings.tunnel);
+        const found = await judgeCluster(host, admin).catch(explainSilence);
+        for (const line of found.warnings) context.note(`warning: ${line}`);
+        return {
+          verdict: await withEnsemble(host, admin, found),
+          // The group coordinators of an unavailable cluster would delay the verdict.
+          stuck: flags.groups && found.status !== "unavailable"
+            ? await stuckGroups(context, admin)
+            : undefined,
+        };
+      },
+    );
+    const { status, health, problems, results } = verdict;
+    reportChecks(context, results);
+    const warnings = [...health.caveats, ...unreplicatedWarnings(health)];
+    for (const line of warnings) context.note(`warning: ${line}`);
     const format = flags.json ? "json" : flags.output;
     if (format === "table" || format === "wide") {
       const state = problems.length === 0
         ? colored(context.out, "good", "healthy")
         : colored(context.out, "bad", "not healthy");
-      await context.out.line(`${state}: ${sizeOf(health)}`);
+      await context.out.line(`${state}: ${summaryOf(verdict)}`);
       for (
         const line of [
           ...problems,
+          ...(stuck ?? []).map(({ group, summary }) =>
+            printable(`group ${group} is stuck: ${summary}`)
+          ),
           ...context.out.notChecked.map(({ check }) => `not checked: ${check}`),
           ...health.maintenanceBrokers.map(maintenanceLine),
           ...health.demotedBrokers.map(demotionLine),
@@ -107,7 +105,11 @@ export default command({
       await printDocument(
         context.out,
         format,
-        documentOf({ ...health, problems }),
+        {
+          status,
+          ...documentOf({ ...health, problems }),
+          ...stuck && { stuckGroups: stuck },
+        },
       );
     }
     return problems.length === 0 ? ExitCode.DONE : ExitCode.FAILED;
@@ -127,12 +129,31 @@ function explainSilence(error: Error): never {
   throw error;
 }
 
-function sizeOf({ facts, topicCount, partitions }: ClusterHealth): string {
-  const counted = (count: number, what: string) =>
-    `${count} ${what}${count === 1 ? "" : "s"}`;
-  return `${counted(facts.liveBrokers.size, "broker")}, ` +
-    `${counted(topicCount, "topic")}, ` +
-    counted(partitions.length, "partition");
+/** Lowers the tolerance if a further check has found a server of the coordinator ensemble down. */
+async function withEnsemble(
+  host: Host,
+  admin: Admin,
+  verdict: Verdict,
+): Promise<Verdict> {
+  const { health, results } = verdict;
+  if (problemsIn(results).length === 0) return verdict;
+  const { toleranceWithEnsemble } = await import(
+    "../../core/tools/health/ensemble_health.ts"
+  );
+  const tolerance = await toleranceWithEnsemble(host, admin, health);
+  return { ...verdict, health: { ...health, tolerance } };
+}
+
+function summaryOf({ status, health }: Verdict): string {
+  const { reachedBrokers, brokerCount, topicCount, partitions } = health;
+  const brokers = counted(brokerCount, "broker");
+  return [
+    status === "healthy"
+      ? brokers
+      : `${status}, ${reachedBrokers.length} of ${brokers} reached`,
+    counted(topicCount, "topic"),
+    counted(partitions.length, "partition"),
+  ].join(", ");
 }
 
 function documentOf(
@@ -140,6 +161,8 @@ function documentOf(
     facts,
     topicCount,
     partitions,
+    reachedBrokers,
+    brokerCount,
     missingBrokers,
     maintenanceBrokers,
     demotedBrokers,
@@ -164,6 +187,8 @@ function documentOf(
     problems,
     controllerId,
     brokers: [...liveBrokers].sort((a, b) => a - b),
+    reachedBrokers,
+    brokerCount,
     missingBrokers,
     maintenanceBrokers,
     demotedBrokers: demotedBrokers.map(({ id }) => id),

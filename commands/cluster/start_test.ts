@@ -68,7 +68,10 @@ Deno.test("a cluster starts with one command, and restarts on its data however i
     equal((await kq("wait", "cluster", "--for", "30s")).exitCode, 0);
     const ill = await kq("cluster", "health");
     equal(ill.exitCode, 1);
-    match(ill.stdout, /^not healthy: 2 brokers, 1 topic, 1 partition\n/);
+    match(
+      ill.stdout,
+      /^not healthy: degraded, 2 of 3 brokers reached, 1 topic, 1 partition\n/,
+    );
     match(ill.stdout, /^broker 2 is offline\nunder-replicated: t:0 \(/m);
     const unsafe = await kq("cluster", "restart-order");
     equal(unsafe.exitCode, 3);

@@ -54,6 +54,12 @@ type Flags = ChangeFlags & {
   readonly typed?: readonly string[];
 };
 
+interface Outcome {
+  readonly before: ConfigView;
+  readonly after: ConfigView;
+  readonly isSettled: boolean;
+}
+
 /** How long to wait for the queried broker to report a change. */
 const SETTLE_MAX_MS = 2000;
 const POLL_MS = 25;
@@ -125,7 +131,12 @@ export async function changeConfig(
         ...missingUnitHarms(context, flags.typed ?? []),
       ];
       const foreseen = foresee(before, resource, changes);
-      return await runChange(context, admin, flags, {
+      return await runChange<Outcome>(context, admin, flags, {
+        state: () => ({
+          subject: settingsOf(resource),
+          facts: factsOf(resource, keys, before),
+        }),
+        factsAfter: ({ after }) => factsOf(resource, keys, after),
         undo: () => configUndo(admin, [resource], changes),
         harms: { found, flag: "yes" },
         run: async (isDryRun, effects) => {
@@ -164,6 +175,18 @@ export async function changeConfig(
   for (const { name } of changes) {
     noteOverrides(context, name, after.overrides.get(name) ?? []);
   }
+}
+
+function factsOf(
+  resource: ConfigResource,
+  keys: readonly string[],
+  view: ConfigView,
+): unknown {
+  const values = keys.toSorted().map((key) => {
+    const { value, source } = view.keys.get(key) ?? UNKNOWN;
+    return [key, value, source];
+  });
+  return [entityName(resource), values];
 }
 
 /** Brokers read these settings only at startup, but each has a dynamic form in milliseconds. */

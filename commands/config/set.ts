@@ -19,6 +19,7 @@ import { completeSettings } from "../../core/tools/configs/setting_names.ts";
 import { MAINTENANCE_KEY } from "../../core/replication/metadata/maintenance.ts";
 import { skipMissingFlags } from "../../core/tools/topics/missing_topics.ts";
 import { quoted } from "../../core/platform/base/command_call.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
 
 const OPERATIONS: { readonly [sign: string]: ConfigOperation } = {
   "=": "set",
@@ -53,6 +54,7 @@ export default command({
     ...retentionFlags,
     ...skipMissingFlags,
     ...undoFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },

@@ -14,6 +14,7 @@ import { undoFlags } from "../../core/tools/change/change.ts";
 import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
 import { completeSettings } from "../../core/tools/configs/setting_names.ts";
 import { skipMissingFlags } from "../../core/tools/topics/missing_topics.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
 
 export default command({
   details: `
@@ -33,6 +34,7 @@ export default command({
     ...retentionFlags,
     ...skipMissingFlags,
     ...undoFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },

@@ -26,9 +26,13 @@ import {
 } from "../../core/tools/groups/group_facts.ts";
 import {
   type GroupLag,
+  isActive,
   isHidden,
   type PartitionLag,
+  totalLag,
 } from "../../core/tools/groups/groups.ts";
+import { SHARE } from "../../core/tools/groups/group_positions.ts";
+import { REDRIVE_GROUP } from "../../core/tools/queues/dead_letters.ts";
 
 /** Without them, the output is incomplete only if a flag asks for them. */
 export async function readObservations(
@@ -80,14 +84,18 @@ export async function readObservations(
   return observations;
 }
 
-/** `null` for a group whose members do not commit offsets, or read only hidden topics. */
+/** `null` for a group whose members do not commit offsets, or read only hidden topics. A queue has one while no worker takes its records. */
 export function diagnosisOf(
   lag: GroupLag,
   observed: ObservedFacts | undefined,
   second: SecondSample | undefined,
   flags: { readonly sample?: number; readonly history: boolean },
 ): Diagnosis | null {
-  if (!isDiagnosable(lag.group)) return null;
+  const { group } = lag;
+  if (group.group === REDRIVE_GROUP) return null;
+  const isIdleQueue = group.type === SHARE && !isActive(group) &&
+    !!totalLag(lag.partitions);
+  if (!isDiagnosable(group) && !isIdleQueue) return null;
   // The coordinator learns nothing from a leader of an earlier version. A stall in the other partitions
   // still counts, as it does for doctor and the event.
   const isUsable = observed !== undefined &&

@@ -41,6 +41,9 @@ import {
 } from "../../core/tools/change/undo.ts";
 import { hiddenByAcls } from "../../core/tools/access/visibility.ts";
 import { errorsOf } from "../../core/tools/change/effects.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
+import { groupPositions } from "../../core/tools/groups/group_positions.ts";
+import { offsetFacts } from "../../core/tools/offsets/offset_preview.ts";
 
 export default command({
   details: `
@@ -62,6 +65,7 @@ export default command({
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
     ...listingFlags,
     ...undoFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -82,7 +86,15 @@ export default command({
           ? `: ${value.members.map(memberLabel).join(", ") || value.state}`
           : "",
       ]));
+      const offsets = context.preview && names.length > 0
+        ? await deletedOffsets(admin, names)
+        : [];
       const results = await runChange(context, admin, flags, {
+        state: () => ({
+          subject: offsetsOfGroup(nameList(names)),
+          facts: [names, offsetFacts(offsets, "old")],
+        }),
+        factsAfter: () => offsetFacts(offsets, "new"),
         undo: () => deletionUndo(admin, described),
         confirm: async () => {
           if (names.length === 0) return;
@@ -137,6 +149,18 @@ export default command({
       return reportItems(context, items);
     }),
 });
+
+/** The offsets that a deletion removes. */
+async function deletedOffsets(
+  admin: Admin,
+  names: readonly string[],
+): Promise<Parameters<typeof offsetFacts>[0]> {
+  return (await groupPositions(admin, names)).flatMap(({ group, value }) =>
+    (value ?? []).filter(({ offset }) => offset >= 0).map((
+      { topic, partition, offset },
+    ) => ({ group, topic, partition, old: offset, new: null }))
+  );
+}
 
 async function deletionUndo(
   admin: Admin,

@@ -38,6 +38,7 @@ import {
   scopesOfOffsets,
 } from "../../core/tools/offsets/offset_undo.ts";
 import { type Effects, errorsOf } from "../../core/tools/change/effects.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
 
 interface Deletion extends GroupOffset {
   readonly error: Error | null;
@@ -63,6 +64,7 @@ export default command({
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
     ...listingFlags,
     ...undoFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -112,6 +114,12 @@ export default command({
       const planned = await validate(admin, chosen, flags["allow-partial"]);
       const valid = planned.filter(({ error }) => error === null);
       const results = await runChange(context, admin, flags, {
+        state: () => ({
+          subject: `the offsets of ${nameList(groups)}`,
+          facts: chosen.map((
+            { group, topic, partition, offset },
+          ) => [group, topic, partition, offset]),
+        }),
         undo: () => offsetUndo(admin, scopesOfOffsets(valid)),
         confirm: async () => {
           if (chosen.length > 0) {

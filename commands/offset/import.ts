@@ -18,6 +18,7 @@ import {
   skipMissingFlags,
   skippedTopics,
 } from "../../core/tools/topics/missing_topics.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
 
 export default command({
   details: `
@@ -41,6 +42,7 @@ export default command({
     },
     ...skipMissingFlags,
     ...changeFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },

@@ -37,6 +37,8 @@ import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 import { byTopic } from "../../core/platform/base/by_topic.ts";
 import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
+import { pinOffsets } from "../../core/tools/offsets/offset_preview.ts";
 
 export default command({
   details: `
@@ -65,6 +67,7 @@ export default command({
     export: { kind: "switch", doc: "Print the new offsets as CSV" },
     ...listingFlags,
     ...changeFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -151,7 +154,13 @@ export default command({
         );
       }
       if (flags["all-topics"]) await warnOfUncommitted(context, admin, changes);
-      return await changeOffsets(context, admin, changes, flags);
+      return await changeOffsets(
+        context,
+        admin,
+        pinOffsets(context, changes),
+        flags,
+        [given[0], flags[given[0]]],
+      );
     });
   },
 });

@@ -43,6 +43,8 @@ import {
 import { UnsentLetters } from "./_unsent.ts";
 import { RedriveChecks } from "./_redrive_checks.ts";
 import { notChecked } from "../../core/tools/cli/check_result.ts";
+import type { ProgressLock } from "./_progress_lock.ts";
+import { hasName } from "../../core/tools/inventory/read_errors.ts";
 
 const COUNT_HEADER = "kq.redrive.count";
 
@@ -63,6 +65,12 @@ interface RedriveOptions extends NamedSources {
   readonly yes: boolean;
   /** The consumer group that records the progress. */
   readonly progressGroup: string;
+  /** `null` in a dry run, and if the progress is not recorded. */
+  readonly lock: ProgressLock | null;
+  /** How long to wait for the lock. */
+  readonly lockWaitMs: number;
+  /** The flags that select the dead letters and their target, for `--expect`. */
+  readonly request: unknown;
 }
 
 /** Small dead letters may stand for large originals, so one poll can need several batches. */
@@ -113,42 +121,74 @@ export class Redrive {
       );
     }
     const bounds = await boundsOf(admin, partitions);
-    const stored = new Map<string, RedriveProgress>();
-    const { isTracked, progressGroup } = this.#options;
-    if (isTracked) {
-      const [{ error, value }] = await admin.listGroupOffsets([{
-        group: progressGroup,
-        partitions,
-      }]);
-      if (error !== null) throw progressError(progressGroup, error);
-      const [denied] = this.#options.producer === null
-        ? (await deniedGroups(
-          admin,
-          "Read",
-          [progressGroup],
-          (error) =>
-            this.#context.notChecked(
-              notChecked(
-                `the permission Read on group ${progressGroup}`,
-                error,
-              ),
-            ),
-        )).values()
-        : [];
-      if (denied !== undefined) throw progressError(progressGroup, denied);
-      for (const each of value!) {
-        if (each.error !== null) throw each.error;
-        stored.set(partitionKey(each), progressOf(progressGroup, each));
-      }
+    const { lock, lockWaitMs, progressGroup, producer } = this.#options;
+    const { preview } = this.#context;
+    const latest = partitions.map((place) =>
+      bounds.get(partitionKey(place))!.end ?? -1
+    );
+    const ends = preview?.pin(latest) ?? latest;
+    let stored = await this.#readProgress(partitions);
+    // A join takes seconds, which a run without work can save.
+    const hasWork = partitions.some((place, index) => {
+      const start = bounds.get(partitionKey(place))!.start ?? 0;
+      return Math.max(stored[index].offset, start) < ends[index];
+    });
+    if (lock !== null && hasWork) {
+      await lock.acquire(lockWaitMs).catch((error) => {
+        throw progressError(progressGroup, error);
+      });
+      stored = await this.#readProgress(partitions);
     }
-    for (const place of partitions) {
-      const key = partitionKey(place);
+    preview?.check({
+      subject: `the unsent dead letters of ${spec.topic}`,
+      facts: [
+        (await admin.describeTopics([spec.topic]))[0].topicId,
+        partitions.map(partitionKey),
+        stored.map(({ offset, metadata }) => [offset, metadata]),
+        this.#options.request,
+      ],
+    }, producer === null);
+    for (const [index, place] of partitions.entries()) {
+      const { start, end, error } = bounds.get(partitionKey(place))!;
       await this.#redrivePartition(
         place,
-        bounds.get(key)!,
-        stored.get(key) ?? new RedriveProgress(0, ""),
+        { start, end: end === null ? null : Math.min(end, ends[index]), error },
+        stored[index],
       );
     }
+  }
+
+  /** In the order of the partitions. */
+  async #readProgress(
+    partitions: readonly TopicPartition[],
+  ): Promise<RedriveProgress[]> {
+    const { isTracked, progressGroup, producer } = this.#options;
+    if (!isTracked) return partitions.map(() => new RedriveProgress(0, ""));
+    const [{ error, value }] = await this.#admin.listGroupOffsets([{
+      group: progressGroup,
+      partitions,
+    }]);
+    if (error !== null) throw progressError(progressGroup, error);
+    const [denied] = producer === null
+      ? (await deniedGroups(
+        this.#admin,
+        "Read",
+        [progressGroup],
+        (error) =>
+          this.#context.notChecked(
+            notChecked(`the permission Read on group ${progressGroup}`, error),
+          ),
+      )).values()
+      : [];
+    if (denied !== undefined) throw progressError(progressGroup, denied);
+    const stored = new Map<string, RedriveProgress>();
+    for (const each of value!) {
+      if (each.error !== null) throw each.error;
+      stored.set(partitionKey(each), progressOf(progressGroup, each));
+    }
+    return partitions.map((place) =>
+      stored.get(partitionKey(place)) ?? new RedriveProgress(0, "")
+    );
   }
 
   get #isDone(): boolean {
@@ -299,7 +339,7 @@ export class Redrive {
     const { producer, target, isTracked, progressGroup } = this.#options;
     const topics = chosen.map(({ source }) => target ?? source!.topic);
     if (producer === null) await requireOnTopics(this.#admin, "Write", topics);
-    await this.#checks.checkTargets(topics);
+    await this.#checks.checkTargets(topics, isTracked);
     if (isTracked) {
       await this.#checks.checkAge(
         chosen.map(({ letter }) => letter),
@@ -356,12 +396,10 @@ export class Redrive {
     place: TopicPartition,
     { offset, metadata }: RedriveProgress,
   ): Promise<void> {
-    const { producer, isTracked, progressGroup } = this.#options;
-    if (producer === null || !isTracked) return;
-    const [{ error }] = await this.#admin.alterGroupOffsets(progressGroup, [
-      { ...place, offset, metadata },
-    ]).catch((error) => [{ error: asError(error) }]);
-    if (error !== null) throw progressError(progressGroup, error);
+    const { lock, progressGroup } = this.#options;
+    await lock?.commit({ ...place, offset, metadata }).catch((error) => {
+      throw progressError(progressGroup, error);
+    });
   }
 
   #fail(letter: PrintedRecord, reason: string, cause?: string): null {
@@ -371,12 +409,15 @@ export class Redrive {
 }
 
 function progressError(group: string, error: Error): ExitError {
+  if (error instanceof ExitError) return error;
   return new ExitError(
     exitCodeOf(error),
     `cannot record the progress in group ${group}: ${
       errorText(error).replace(/\.$/, "")
     }; ` +
-      "that needs Read on the group, so choose another with --progress-group, or use --untracked",
+      (hasName(error, "INVALID_SESSION_TIMEOUT")
+        ? "pass a value that the brokers accept with -X session.timeout.ms"
+        : "that needs Read on the group, so choose another with --progress-group, or use --untracked"),
   );
 }
 

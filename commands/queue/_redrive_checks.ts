@@ -38,15 +38,21 @@ export class RedriveChecks {
   }
 
   /** A mistyped topic would be auto-created, and its dead letters would count as sent. */
-  async checkTargets(topics: readonly string[]): Promise<void> {
+  async checkTargets(
+    topics: readonly string[],
+    isTracked: boolean,
+  ): Promise<void> {
     const names = [...new Set(topics).difference(this.#checkedTargets)];
     if (names.length === 0) return;
     for (const name of names) this.#checkedTargets.add(name);
     for (const { name, error } of await this.#admin.describeTopics(names)) {
       if (!hasName(error, "UNKNOWN_TOPIC_OR_PARTITION")) continue;
       this.#context.note(
-        `warning: topic ${name} does not exist; if the brokers auto-create it, its dead letters count as sent, ` +
-          "and only --untracked sends them to another topic",
+        `warning: topic ${name} does not exist; ${
+          isTracked
+            ? "if the brokers auto-create it, its dead letters count as sent, and only --untracked sends them to another topic"
+            : "the brokers may auto-create it"
+        }`,
       );
       this.#harms.push("send records to a misspelled topic");
     }

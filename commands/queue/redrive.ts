@@ -24,9 +24,23 @@ import { Redrive } from "./_redrive.ts";
 import { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
+import { ProgressLock } from "./_progress_lock.ts";
+import { counted } from "../../core/platform/base/counted.ts";
 
 /** The default `buffer.memory`. The topic has accepted these records before, so its limit should decide. */
 const RECORD_BYTES_MAX = 32 * 1024 * 1024;
+
+const SELECTING_FLAGS = [
+  "group",
+  "where",
+  "grep",
+  "offset",
+  "max-messages",
+  "to",
+  "any-record",
+  "source",
+] as const;
 
 export default command({
   details: `
@@ -44,6 +58,7 @@ export default command({
     The group kq-redrive records which dead letters were sent, so a second run skips them. That
     record expires after the brokers' offsets.retention.minutes (7 days by default), so the command
     warns of older dead letters. It also warns of a missing target. On a terminal, it asks first.
+    Runs with the same progress group take turns: a run waits for the others, or until --timeout.
 
     The header kq.redrive.count of a sent record counts its redrives. Filters see the record's key,
     value and headers, and the dead letter's headers, offset and timestamp.`,
@@ -122,6 +137,7 @@ export default command({
     },
     yes: { kind: "switch", short: "y", doc: "Send in spite of warnings" },
     "dry-run": { kind: "switch", doc: "Show what would be sent" },
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -169,13 +185,20 @@ export default command({
       host,
       new Map([["max.request.size", `${RECORD_BYTES_MAX}`], ...config]),
     );
+    const progressGroup = flags["progress-group"] ?? REDRIVE_GROUP;
+    const lock = producer === null || flags.untracked
+      ? null
+      : new ProgressLock(context, consumer.cluster, progressGroup, config);
     const redrive = new Redrive(context, {
       consumer,
       originals: new Originals(sources),
       producer,
       groups: flags.group,
       sourceTopics: flags.source,
-      progressGroup: flags["progress-group"] ?? REDRIVE_GROUP,
+      progressGroup,
+      lock,
+      lockWaitMs: flags.timeout ?? Infinity,
+      request: SELECTING_FLAGS.map((name) => flags[name]),
       search,
       target: flags.to,
       offset: flags.offset,
@@ -187,6 +210,7 @@ export default command({
     try {
       await redrive.run(spec);
     } finally {
+      await lock?.release();
       consumer.close();
       sources.close();
       await producer?.close();
@@ -207,11 +231,15 @@ export default command({
       });
     }
     const count = redrive.rows.length;
-    context.note(
-      `${producer === null ? "would send" : "sent"} ${count} dead letter${
-        count === 1 ? "" : "s"
-      } back`,
-    );
+    context.preview?.count("sentRecords", count);
+    if (redrive.unsent.count > 0) {
+      context.preview?.count("unsentRecords", redrive.unsent.count);
+    }
+    // With --to, a record need not be a dead letter.
+    const noun = redrive.rows.some(({ source }) => source === null)
+      ? `${counted(count, "record")} to ${flags.to}`
+      : `${counted(count, "dead letter")} back`;
+    context.note(`${producer === null ? "would send" : "sent"} ${noun}`);
     if (count === 0 && redrive.hasSkipped) {
       context.note(
         "note: dead letters that an earlier run has sent were skipped; --untracked sends them again",

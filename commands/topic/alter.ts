@@ -42,6 +42,9 @@ import {
 } from "../../core/tools/reassignment/throttle.ts";
 import { completeSettings } from "../../core/tools/configs/setting_names.ts";
 import { commandLine } from "../../core/platform/base/command_call.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
+import { topicState } from "./_topic_state.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: `
@@ -100,6 +103,7 @@ export default command({
       "the change deletes records, or misplaces a compacted topic's keys",
     ),
     ...undoFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -172,6 +176,9 @@ export default command({
           bytesPerSecond,
         }, flags["dry-run"]);
         await noteIfFewerPartitions(context, admin, plan);
+        if (flags["dry-run"] && context.preview) {
+          await noteAddedPartitions(context, admin, plan);
+        }
         const found = [
           ...await showCost(context, admin, plan),
           ...missingUnitHarms(context, flags.config),
@@ -181,6 +188,8 @@ export default command({
           ? null
           : await replicasWith(admin, plan.names, partitionCount);
         const errors = await runChange(context, admin, flags, {
+          state: () =>
+            topicState(admin, names, changes.map(({ name }) => name)),
           undo: () => alterationUndo(admin, plan, { throttle: flags.throttle }),
           harms: { found, flag: "yes" },
           isCompound: plan.isCompound,
@@ -235,6 +244,21 @@ async function noteIfFewerPartitions(
       })
     } writes a topic with fewer`,
   );
+}
+
+/** A preview names the count that its confirmation expects. */
+async function noteAddedPartitions(
+  context: CommandContext,
+  admin: Admin,
+  { names, partitionCount }: AlterationPlan,
+): Promise<void> {
+  if (partitionCount === undefined || names.length === 0) return;
+  for (const { name, partitions } of await admin.describeTopics(names)) {
+    noteDryRun(
+      context,
+      `increase the partitions of ${name} from ${partitions.length} to ${partitionCount}`,
+    );
+  }
 }
 
 async function showCost(

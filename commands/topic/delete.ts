@@ -1,6 +1,6 @@
 // kq topic delete
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   listingFlags,
@@ -17,6 +17,7 @@ import { withAdmin } from "../../core/tools/connection/connect.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { purgeFromTrash } from "./_trash.ts";
 import {
+  holdsClusterState,
   internalFlags,
   topicsToChange,
 } from "../../core/tools/topics/name_patterns.ts";
@@ -32,6 +33,8 @@ import {
   deletionUndo,
   previewDeletion,
 } from "../../core/tools/configs/topic_deletion.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
+import { topicState } from "./_topic_state.ts";
 
 export default command({
   details: `
@@ -62,6 +65,7 @@ export default command({
     ...internalFlags,
     ...listingFlags,
     ...undoFlags,
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -76,7 +80,11 @@ export default command({
       const topics = names.length === 0
         ? []
         : await admin.describeTopics(names);
+      for (const { name, error } of topics) {
+        if (error === null) warnOfClusterState(context, name);
+      }
       const { results, purged } = await runChange(context, admin, flags, {
+        state: () => topicState(admin, names),
         undo: () => deletionUndo(admin, topics, flags.purge),
         confirm: async () => {
           if (names.length === 0) return;
@@ -135,6 +143,18 @@ export default command({
       return reportItems(context, items);
     }),
 });
+
+function warnOfClusterState({ note }: CommandContext, name: string): void {
+  if (name === "_schemas") {
+    note(
+      "warning: _schemas is the schema registry; without it, no client can decode the records that have a schema, and new schemas reuse their ids",
+    );
+  } else if (holdsClusterState(name)) {
+    note(
+      `warning: ${name} is named like an internal topic, and may hold the state of the brokers or of a tool`,
+    );
+  }
+}
 
 /** Purges the deleted topics from the trash; returns those that were in it. */
 async function purge(

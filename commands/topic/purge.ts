@@ -50,6 +50,8 @@ import { describeFreedSpace } from "./_purge_space.ts";
 import { deleteWhenReplicated } from "./_unreplicated_purge.ts";
 import { holdsClusterState } from "../../core/tools/topics/name_patterns.ts";
 import { isInternalTopic } from "../../core/replication/metadata/topic_name.ts";
+import { previewFlags } from "../../core/tools/cli/preview.ts";
+import { topicState } from "./_topic_state.ts";
 
 export default command({
   details: `
@@ -91,6 +93,7 @@ export default command({
     },
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
+    ...previewFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -133,11 +136,14 @@ export default command({
       const named = listed ?? await resolve();
       const logEndOf = (each: TopicPartition): number | null =>
         bounds.get(partitionKey(each))?.logEnd ?? null;
-      const targets = named.map((each) =>
-        each.beforeOffset < 0
-          ? { ...each, beforeOffset: logEndOf(each) ?? -1 }
-          : each
+      const resolved = named.map((each) =>
+        each.beforeOffset < 0 ? logEndOf(each) ?? -1 : each.beforeOffset
       );
+      const offsets = context.preview?.pin(resolved) ?? resolved;
+      const targets = named.map((each, index) => ({
+        ...each,
+        beforeOffset: offsets[index],
+      }));
       if (listed !== null && before !== undefined) {
         if (expression.kind !== "latest") {
           checkLimit(targets, await resolve(), bounds, `--before ${before}`);
@@ -148,6 +154,14 @@ export default command({
       }
       const names = [...new Set(targets.map(({ topic }) => topic))];
       await requireOnTopics(admin, "Delete", names);
+      if (context.preview !== undefined) {
+        const { subject, facts } = await topicState(admin, names);
+        const request = [before, listed ?? targets.map(partitionKey)];
+        context.preview.check(
+          { subject, facts: [facts, request] },
+          flags["dry-run"],
+        );
+      }
       const errors = checkOffsets(targets, bounds);
       const compacted = await compactedTopics(
         context,
@@ -161,11 +175,11 @@ export default command({
         flags.compacted || willPrompt(context, flags.yes),
       );
       await checkPolicyChange(admin, compacted);
-      if (compacted.size > 0 && !flags.compacted) {
+      if (compacted.size > 0 && (!flags.compacted || flags["dry-run"])) {
         context.note(
-          `warning: ${
-            compactedRisk([...compacted.keys()])
-          }; with --yes, it needs --compacted. kq compact frees space and keeps them`,
+          `warning: ${compactedRisk([...compacted.keys()])}${
+            flags.compacted ? "" : "; with --yes, it needs --compacted"
+          }. kq compact frees space and keeps them`,
         );
       }
       const online = (await admin.describeTopics(names)).flatMap((
@@ -215,7 +229,7 @@ export default command({
         rows: results.map(({ topic, partition, error, value }, index) => ({
           topic,
           partition,
-          beforeOffset: named[index].beforeOffset,
+          beforeOffset: (flags.expect ? targets : named)[index].beforeOffset,
           earliestOffset: value,
           ...errorField(error),
         })),

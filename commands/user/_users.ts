@@ -313,6 +313,14 @@ export async function newPassword(
 }
 
 /** @throws {ExitError} If there is no such user. */
+/** The user name in a pasted text: without spaces around it and without `User:`, unless a user has exactly this name. */
+export function userNameIn(users: readonly ScramUser[], text: string): string {
+  if (users.some(({ name }) => name === text)) return text;
+  const name = text.trim().replace(/^User:\s*/, "");
+  if (name === "") throw new UsageError("the user name is empty");
+  return name;
+}
+
 export function requireUser(users: readonly ScramUser[], name: string) {
   const found = users.find((user) => user.name === name);
   if (found !== undefined) return found;

@@ -12,6 +12,7 @@ import {
   requireDone,
   requirePasswordReader,
   userFlags,
+  userNameIn,
   withUsers,
 } from "./_users.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -39,14 +40,16 @@ export default command({
     "kq user create admin --data kq-data",
     "kq user create billing --password-file - < secret.txt",
   ],
-  run: async (context, { flags, args: [name] }) => {
+  run: async (context, { flags, args: [text] }) => {
     const credentials = credentialsOf(flags);
     const { password, shown } = await newPassword(
       context,
       flags["password-file"],
     );
     await withUsers(context, flags, async (users) => {
-      const found = (await users.list()).find((user) => user.name === name);
+      const all = await users.list();
+      const name = userNameIn(all, text);
+      const found = all.find((user) => user.name === name);
       if (found !== undefined) {
         if (flags["if-not-exists"]) return;
         throw new ExitError(

@@ -6,7 +6,13 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
 import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
-import { forceFlag, protectNodeUser, userFlags, withUsers } from "./_users.ts";
+import {
+  forceFlag,
+  protectNodeUser,
+  userFlags,
+  userNameIn,
+  withUsers,
+} from "./_users.ts";
 
 export default command({
   details: `
@@ -30,10 +36,9 @@ export default command({
   examples: ["kq user delete alice --yes"],
   run: (context, { flags, args }) =>
     withUsers(context, flags, async (users) => {
-      const names = [...new Set(args)];
-      const known = new Map(
-        (await users.list()).map((user) => [user.name, user]),
-      );
+      const all = await users.list();
+      const names = [...new Set(args.map((text) => userNameIn(all, text)))];
+      const known = new Map(all.map((user) => [user.name, user]));
       const found = names.flatMap((name) => known.get(name) ?? []);
       if (!flags.force) {
         await protectNodeUser(

@@ -13,6 +13,7 @@ import {
   requirePasswordReader,
   requireUser,
   userFlags,
+  userNameIn,
   withUsers,
 } from "./_users.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -38,13 +39,15 @@ export default command({
     "kq user rotate alice",
     "kq user rotate alice --password-file - < secret.txt",
   ],
-  run: async (context, { flags, args: [name] }) => {
+  run: async (context, { flags, args: [text] }) => {
     const { password, shown } = await newPassword(
       context,
       flags["password-file"],
     );
     await withUsers(context, flags, async (users) => {
-      const former = requireUser(await users.list(), name);
+      const all = await users.list();
+      const name = userNameIn(all, text);
+      const former = requireUser(all, name);
       if (!flags.force) await protectNodeUser(users, [name]);
       const credentials = credentialsOf(flags, former.credentials);
       for (const { mechanism } of former.credentials) {

@@ -10,12 +10,9 @@ import { ConfigResourceType } from "../../core/client/admin/types.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { nodesOf } from "../../core/replication/metadata/failure_domains.ts";
-import { bootstrapProblems } from "../../core/tools/connection/bootstrap_clusters.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
-import {
-  type ClusterHealth,
-  clusterHealth,
-} from "../../core/tools/health/cluster_health.ts";
+import type { ClusterHealth } from "../../core/tools/health/cluster_health.ts";
+import { judgeCluster } from "../../core/tools/health/verdict.ts";
 import { checkIsrAgreement } from "../../core/tools/health/isr_agreement.ts";
 import { restartRisks } from "../../core/tools/health/restart_safety.ts";
 import {
@@ -43,7 +40,7 @@ export default command({
     healthy: {
       kind: "switch",
       doc:
-        "Wait until all replicas are in sync and all voters online; warn of other risks to a restart",
+        "Wait until kq cluster health passes; warn of other risks to a restart",
     },
     ensemble: {
       kind: "switch",
@@ -102,12 +99,11 @@ export default command({
         if (
           offline !== "" || !(flags.healthy || flags.strict)
         ) return offline || null;
-        const [mismatch] = await bootstrapProblems(admin);
-        if (mismatch !== undefined) return mismatch;
-        health = await clusterHealth(admin);
-        if (health.problems.length > 0) return health.problems.join("; ");
+        const verdict = await judgeCluster(host, admin, tryFurtherChecks);
+        if (verdict.status !== "healthy") return verdict.problems.join("; ");
+        ({ health } = verdict);
+        results.push(...verdict.results);
         if (flags.strict) {
-          results.push(...await tryFurtherChecks(host, admin, health));
           const risks = [...strictRisks(results), ...restartRisks(health)];
           if (risks.length > 0) return risks.join("; ");
         }
@@ -116,11 +112,7 @@ export default command({
       });
       reportChecks(context, results);
       if (health === undefined) return;
-      const risks = flags.strict ? [] : [
-        ...reportChecks(context, await tryFurtherChecks(host, admin, health)),
-        ...restartRisks(health),
-      ];
-      for (const line of [...health.caveats, ...risks]) {
+      for (const line of [...health.caveats, ...restartRisks(health)]) {
         context.note(`warning: ${line}`);
       }
     }),
@@ -179,9 +171,6 @@ async function ensembleResult(host: Host, admin: Admin): Promise<CheckResult> {
 }
 
 function strictRisks(results: readonly CheckResult[]): string[] {
-  return [
-    ...problemsIn(results),
-    ...results.filter((result) => result.status === "not-checked")
-      .filter(isRequiredByStrict).map(notCheckedLine),
-  ];
+  return results.filter((result) => result.status === "not-checked")
+    .filter(isRequiredByStrict).map(notCheckedLine);
 }

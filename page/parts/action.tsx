@@ -1,106 +1,141 @@
 // A form that changes something, and shows the command that it ran.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Call } from "../../core/platform/base/command_call.ts";
-import { acceptanceOf } from "../harm.ts";
-import { useCall } from "../use_call.ts";
+import type { Output } from "../use_call.ts";
+import { type Asks, useChange } from "../use_change.ts";
 import { useVisit } from "../visit.ts";
-import type { Parent } from "./basics.tsx";
+import { type Parent, Warning } from "./basics.tsx";
 import { Card } from "./card.tsx";
-import { Form } from "./form.tsx";
-import { UndoButton } from "./undo.tsx";
+import { Button, Form } from "./form.tsx";
+import { Outcome, type OutcomeProps } from "./outcome.tsx";
+import { Undo } from "./undo.tsx";
 
 export interface Changes {
   readonly onChanged?: () => void;
 }
 
-interface ActionProps extends Parent, Changes {
+interface ChangeCardProps extends OutcomeProps, Parent, Changes {
   readonly title: string;
+  readonly form?: ComponentChildren;
+  /** Whether the console may run the undo. Otherwise it only shows the commands. */
+  readonly canUndo?: boolean;
+  /** Shows the rows of the undo's preview, if `show` does not fit them. */
+  readonly showUndo?: OutcomeProps["show"];
+}
+
+/** @param props.children Follow the outcome. */
+export function ChangeCard(
+  { title, form, canUndo, showUndo, onChanged, children, ...outcome }:
+    ChangeCardProps,
+) {
+  const { change, controls, show } = outcome;
+  // Each change gets an undo of its own, even if the calls are the same.
+  const undoKey = useMemo(Math.random, [change.undo]);
+  return (
+    <Card
+      title={title}
+      of={change.result}
+      form={form}
+      controls={controls}
+      outcome={
+        <>
+          <Outcome {...outcome} />
+          {children}
+          {canUndo && change.undo && (
+            <Undo
+              key={undoKey}
+              steps={change.undo}
+              show={showUndo ?? show}
+              onChanged={onChanged}
+            />
+          )}
+        </>
+      }
+    />
+  );
+}
+
+interface ActionProps extends Omit<ChangeCardProps, "change" | "form"> {
   readonly button: string;
   /** `null` while the form is incomplete. */
   readonly call: Call | null;
-  /** With this, the form makes a dry run, and a second button applies it. */
-  readonly confirm?: {
-    readonly button: string;
-    /** Shows what the dry run's rows mean. */
-    readonly show?: (rows: readonly unknown[]) => ComponentChildren;
-    /** The call for the dry run's rows, if it is not `call`. */
-    readonly callOf?: (rows: readonly unknown[]) => Call;
-  };
-  /** Whether the console may run the undo. Otherwise it only shows the commands. */
-  readonly canUndo?: boolean;
-  /** The text after success, from the first argument and the rows that were printed. */
-  readonly done: (name: string, rows: readonly unknown[]) => string;
-}
-
-/** Runs a call once each time it is submitted. */
-export function useAction(onChanged?: () => void) {
-  const [call, setCall] = useState<Call | null>(null);
-  const result = useCall(call, "once");
-  useEffect(() => {
-    if (result.exitCode === 0 && !call?.flags?.["dry-run"]) onChanged?.();
-  }, [result.exitCode]);
-  const submit = (next: Call | null) => {
-    setCall(next);
-    result.again();
-  };
-  return {
-    result,
-    submit,
-    isRunning: call !== null && result.exitCode === null,
-  };
+  /** By default, `always` if there is a `confirm`, and otherwise `never`. */
+  readonly asks?: Asks;
+  /** Whether a read-only console offers the preview. */
+  readonly previewsReadOnly?: boolean;
+  /** Runs at each submit. @returns Why the change does not start; `null` if it does. */
+  readonly check?: () => Promise<string | null>;
+  /** The text after success, from the first argument and the output. */
+  readonly done: (name: string, output: Output<unknown>) => string;
+  /** Called after success, even if the form is gone. */
+  readonly onDone?: (output: Output<unknown>) => void;
 }
 
 export function Action(
-  { title, button, call, confirm, canUndo, done, onChanged, children }:
-    ActionProps,
+  {
+    button,
+    call,
+    asks: given,
+    previewsReadOnly,
+    check,
+    done,
+    onDone,
+    children,
+    ...card
+  }: ActionProps,
 ) {
-  const { result, submit, isRunning } = useAction(onChanged);
-  if (!useVisit().mayWrite) return null;
-  const first = call && confirm
-    ? { ...call, flags: { ...call.flags, "dry-run": true } }
-    : call;
-  const isPreview = result.call?.flags?.["dry-run"] === true;
+  const asks = given ?? (card.confirm ? "always" : "never");
+  const change = useChange({
+    onApplied: (output) => {
+      if (output.exitCode === 0) onDone?.(output);
+      card.onChanged?.();
+    },
+  });
+  const [obstacle, setObstacle] = useState<string | null>(null);
+  const isChecking = useRef(false);
+  const isCurrent = JSON.stringify(change.wanted) === JSON.stringify(call);
   // A preview does not confirm a form that was edited after it.
-  const isCurrent = JSON.stringify(result.call) === JSON.stringify(first);
-  const apply = (next: Call) =>
-    submit({
-      ...next,
-      flags: { ...next.flags, ...acceptanceOf(result.notes) },
-    });
+  const isVoid = change.isPreview && !change.isRunning && !isCurrent;
+  useEffect(() => void (isVoid && change.clear()), [isVoid]);
+  if (!useVisit().mayWrite && !previewsReadOnly) return null;
+  const submit = async (): Promise<void> => {
+    if (call === null || isChecking.current) return;
+    isChecking.current = true;
+    const found = await check?.() ?? null;
+    isChecking.current = false;
+    setObstacle(found);
+    if (found === null) change.start(call, asks);
+    else change.clear();
+  };
+  // The button that has just made a change does not make it again.
+  const isSpent = change.isDone && isCurrent && asks !== "always";
   const form = (
-    <Form onSubmit={() => submit(first)}>
+    <Form onSubmit={submit}>
       {children}
-      <button
-        type="submit"
-        class={/^(Delete|Remove|Produce without)/.test(button) ? "danger" : ""}
-        disabled={call === null || isRunning}
+      <Button
+        tone={/^(Delete|Remove|Produce without)/.test(button) ? "danger" : ""}
+        disabled={call === null || change.isRunning || isSpent}
       >
         {button}
-      </button>
+      </Button>
     </Form>
   );
   return (
-    <Card title={title} of={result} writes={!isPreview} form={form}>
-      {result.exitCode === 0 && isCurrent && confirm?.show?.(result.rows)}
-      {result.exitCode === 0 && confirm && isCurrent && (
+    <ChangeCard
+      {...card}
+      change={change}
+      form={form}
+      confirm={isVoid ? () => null : card.confirm}
+    >
+      {obstacle && <Warning>{obstacle}</Warning>}
+      {change.isDone && (
         <p class="empty">
-          <button
-            type="button"
-            class="danger"
-            onClick={() => apply(confirm.callOf?.(result.rows) ?? call!)}
-          >
-            {confirm.button}
-          </button>
+          {done(change.wanted?.args?.[0] ?? "", change.result)}{" "}
+          {isSpent && <Button onPress={submit}>Repeat</Button>}
         </p>
       )}
-      {result.exitCode === 0 && !isPreview && (
-        <p class="empty">{done(result.call?.args?.[0] ?? "", result.rows)}</p>
-      )}
-      {canUndo && result.undo && (
-        <UndoButton steps={result.undo} onChanged={onChanged} />
-      )}
-    </Card>
+    </ChangeCard>
   );
 }

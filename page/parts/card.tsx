@@ -1,19 +1,11 @@
 // A part of a screen that shows the output of a command, with that command below it.
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
-import {
-  type Call,
-  commandLine,
-} from "../../core/platform/base/command_call.ts";
-import { counted, recentMoment, sentence, visible } from "../format.ts";
+import { recentMoment } from "../format.ts";
 import type { Called, Output } from "../use_call.ts";
-import { useVisit } from "../visit.ts";
-import { Badge, type Parent, Warning } from "./basics.tsx";
-
-/** For a change whose response was lost. */
-export const MAY_BE_APPLIED =
-  "The change may have been applied. Check that before you repeat it.";
+import { type Parent, Warning } from "./basics.tsx";
+import { CommandLine } from "./command_line.tsx";
+import { type Controls, forPage, lackingFlags, Notes } from "./notes.tsx";
 
 interface CardProps extends Parent {
   readonly title: string;
@@ -22,8 +14,10 @@ interface CardProps extends Parent {
   readonly also?: readonly Called<unknown>[];
   /** Whether it offers to repeat a call that runs only once. The call must change nothing. */
   readonly canRefresh?: boolean;
-  /** Whether the call changes something. */
-  readonly writes?: boolean;
+  /** The fields of `form` that messages may name by their flags. */
+  readonly controls?: Controls;
+  /** For a change: shown in place of the notes. */
+  readonly outcome?: ComponentChildren;
   /** The `-o` with which the command prints all that is shown here. */
   readonly output?: string;
   /** Beside the title. */
@@ -33,8 +27,18 @@ interface CardProps extends Parent {
 }
 
 export function Card(
-  { title, of, also = [], canRefresh, writes, output, tools, form, children }:
-    CardProps,
+  {
+    title,
+    of,
+    also = [],
+    canRefresh,
+    controls,
+    outcome,
+    output,
+    tools,
+    form,
+    children,
+  }: CardProps,
 ) {
   const isRunning = of.call !== null && of.exitCode === null;
   const hasContent = of.rows.length > 0 || of.exitCode === 0;
@@ -62,8 +66,7 @@ export function Card(
             : "No response from the cluster yet."}
         </Warning>
       )}
-      <Notes of={of} />
-      {writes && of.isLost && <Warning>{MAY_BE_APPLIED}</Warning>}
+      {outcome ?? <Notes of={of} controls={controls} />}
       {hasContent &&
         also.map((each, index) => <Failure key={index} of={each} />)}
       {hasContent && children}
@@ -71,6 +74,13 @@ export function Card(
       {[of, ...also].map(({ call }, index) =>
         call && <CommandLine key={index} call={call} output={output} />
       )}
+      {lackingFlags(of, of.call?.flags, controls).map((flags, index) => (
+        <CommandLine
+          key={index}
+          call={{ ...of.call!, flags: { ...of.call!.flags, ...flags } }}
+          label={`With --${Object.keys(flags)[0]}`}
+        />
+      ))}
       {of.undo?.map((call, index) => (
         <CommandLine key={index} call={call} label="To undo" />
       ))}
@@ -93,96 +103,8 @@ export function failureOf(
   { exitCode, rows, notes }: Output<unknown>,
 ): string | null {
   return exitCode && rows.length === 0
-    ? visible(forPage(notes.at(-1) ?? `exit code ${exitCode}`))
+    ? forPage(notes.at(-1) ?? `exit code ${exitCode}`)
     : null;
 }
 
-/** Expected failures, with friendlier messages. */
-const EXPECTED = [
-  [
-    /SECURITY_DISABLED|no authorizer|security is not enabled/i,
-    "Authorization is off: all operations are allowed. Set " +
-    "authorizer.class.name to turn it on.",
-  ],
-  [
-    /CLUSTER_AUTHORIZATION_FAILED|no permission.*cluster/i,
-    "You are not authorized to see this.",
-  ],
-  [/this cluster keeps no events/, "This cluster keeps no events."],
-] as const;
-
-/** Rewrites flag names in command messages to the names of the page's fields. */
-const FIELD_WORDS = [
-  ["--where:", "Condition:"],
-  ["at --max-messages", "at “Find at most”"],
-  ["at --max-scanned", "at “Look through”"],
-  ["use --live", "make them join again"],
-  [": add --execute to apply", " yet."],
-  ["note: this change needs --yes: it may", "This change may"],
-  ["note: this change needs --force: it may", "This change may"],
-];
-
-const NOTES_MAX = 5;
-
-export function Notes({ of: { notes, exitCode } }: { of: Output<unknown> }) {
-  const expected = EXPECTED.find(([pattern]) =>
-    notes.some((note) => !note.startsWith("warning") && pattern.test(note))
-  );
-  if (expected) return <p class="empty">{expected[1]}</p>;
-  if (notes.length === 0) return null;
-  return (
-    <div
-      class={exitCode ? "notes bad" : "notes"}
-      role={exitCode ? "alert" : "status"}
-    >
-      {notes.length > NOTES_MAX && (
-        <details>
-          <summary>
-            {counted(notes.length - NOTES_MAX, "earlier message")}
-          </summary>
-          {paragraphs(notes.slice(0, -NOTES_MAX))}
-        </details>
-      )}
-      {paragraphs(notes.slice(-NOTES_MAX))}
-    </div>
-  );
-}
-
-function paragraphs(notes: readonly string[]) {
-  return notes.map((note, index) => <p key={index}>{visible(forPage(note))}
-  </p>);
-}
-
-/** An error may begin with a name, which keeps its case. */
-function forPage(note: string): string {
-  const bare = note.replaceAll(/^kq [a-z ]+: | \(kq [a-z ]+ --help\)$/g, "");
-  const text = FIELD_WORDS.reduce(
-    (text, [flag, field]) => text.replace(flag, field),
-    bare,
-  );
-  return /^(found|nothing|waiting) /.test(note) ? sentence(text) : text;
-}
-
-function CommandLine(
-  { call, output, label }: { call: Call; label?: string; output?: string },
-) {
-  const line = commandLine({
-    ...call,
-    flags: { ...call.flags, o: output, ...useVisit().flags },
-  });
-  const [copied, setCopied] = useState("");
-  const copy = () =>
-    navigator.clipboard.writeText(line).then(
-      () => setCopied(line),
-      () => setCopied(""),
-    );
-  return (
-    <footer class="command">
-      {label && <Badge>{label}</Badge>}
-      <code data-testid="command">{line}</code>
-      <button type="button" onClick={copy} onBlur={() => setCopied("")}>
-        {copied === line ? "Copied" : "Copy"}
-      </button>
-    </footer>
-  );
-}
+export { Notes };

@@ -9,13 +9,29 @@ interface Bound {
   readonly set: (value: string) => void;
 }
 
-/** A form's values, and a function that binds a field to one of them. */
+/** Spaces, and the invisible characters that a copy picks up, at either end. */
+const PADDING =
+  /^[\s\u200b-\u200f\u2060]+|(?<![\s\u200b-\u200f\u2060])[\s\u200b-\u200f\u2060]+$/g;
+
+export function trimmed(text: string): string {
+  return text.replaceAll(PADDING, "");
+}
+
+/**
+ * A form's values, and a function that binds a field to one of them.
+ *
+ * @param exact The fields whose text is not trimmed: keys, values and passwords.
+ */
 export function useFields<T extends Record<string, string>>(
   first: T,
   onChange = () => {},
+  exact: readonly (keyof T)[] = [],
 ): [T, (name: keyof T) => Bound] {
   const [values, setValues] = useState(first);
-  return [values, (name) => ({
+  const clean = Object.entries(values).map((
+    [name, text],
+  ) => [name, exact.includes(name) ? text : trimmed(text)]);
+  return [Object.fromEntries(clean), (name) => ({
     value: values[name],
     set: (value) => {
       setValues((before) => ({ ...before, [name]: value }));
@@ -29,7 +45,34 @@ export function Form({ onSubmit, children }: Parent & { onSubmit(): void }) {
     event.preventDefault();
     onSubmit();
   };
-  return <form onSubmit={submit}>{children}</form>;
+  return <form onSubmit={submit} onKeyDown={ignoreHeldEnter}>{children}</form>;
+}
+
+function ignoreHeldEnter(event: KeyboardEvent): void {
+  const isText = event.target instanceof HTMLTextAreaElement;
+  if (event.key === "Enter" && event.repeat && !isText) event.preventDefault();
+}
+
+/** A button for a change, which ignores the second click of a double-click. Without `onPress`, it submits its form. */
+export function Button(
+  { tone, disabled, onPress, children }: Parent & {
+    tone?: string;
+    disabled?: boolean;
+    onPress?: () => void;
+  },
+) {
+  return (
+    <button
+      type={onPress ? "button" : "submit"}
+      class={tone}
+      disabled={disabled}
+      onClick={(event) =>
+        event.detail > 1 ? event.preventDefault() : onPress?.()}
+      onKeyDown={ignoreHeldEnter}
+    >
+      {children}
+    </button>
+  );
 }
 
 type InputProps =

@@ -90,6 +90,7 @@ export function Table<T>(
             columns={columns}
             rows={found.slice(0, shownMax)}
             detail={detail}
+            keepsOpen={filter === ""}
           />
         </table>
       </div>
@@ -164,8 +165,18 @@ function Head<T>(
   );
 }
 
+const KEYS = new WeakMap<object, number>();
+let keyCount = 0;
+
+function keyOf(row: object): number {
+  if (!KEYS.has(row)) KEYS.set(row, keyCount++);
+  return KEYS.get(row)!;
+}
+
 function Body<T>(
-  { rows, columns, detail }: Pick<TableProps<T>, "rows" | "columns" | "detail">,
+  { rows, columns, detail, keepsOpen }:
+    & Pick<TableProps<T>, "rows" | "columns" | "detail">
+    & { keepsOpen: boolean },
 ) {
   const [open, setOpen] = useState<T | null>(null);
   const opening = (row: T) => {
@@ -177,10 +188,14 @@ function Body<T>(
       onKeyDown: (event: KeyboardEvent) => event.key === "Enter" && toggle(),
     };
   };
+  // In a live view, the open row keeps its state while rows arrive, and stays when it is old.
+  const all = open === null || rows.includes(open) || !keepsOpen
+    ? rows
+    : [...rows, open];
   return (
     <tbody>
-      {rows.map((row, index) => (
-        <Fragment key={index}>
+      {all.map((row, index) => (
+        <Fragment key={detail ? keyOf(row as object) : index}>
           <tr {...detail && opening(row)}>
             {columns.map(({ title, value, cell, kind }) => (
               <td key={title} class={kind} data-title={title}>

@@ -1,65 +1,64 @@
-// Runs the calls that reverse a change. It asks first if their dry run warns, for example of deleted records.
+// Runs the calls that reverse a change. Unless the state is the one that the change has left, and
+// the undo does no harm, it shows a preview first.
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { Call } from "../../core/platform/base/command_call.ts";
-import { type Output, runToEnd } from "../use_call.ts";
-import { Warning } from "./basics.tsx";
-import { MAY_BE_APPLIED, Notes } from "./card.tsx";
+import { useChange } from "../use_change.ts";
+import { Button, Check } from "./form.tsx";
+import { Outcome, type OutcomeProps } from "./outcome.tsx";
 
-type Phase = "ready" | "running" | "warned" | "lost" | "done";
+export const LIVE_LABEL = "Make its members join again";
 
-function isSetting({ command }: Call): boolean {
-  return command.startsWith("config ");
+interface UndoProps extends Pick<OutcomeProps, "show"> {
+  readonly steps: readonly Call[];
+  readonly onChanged?: () => void;
 }
 
-export function UndoButton(
-  { steps, onChanged }: { onChanged?: () => void; steps: readonly Call[] },
-) {
-  const [phase, setPhase] = useState<Phase>("ready");
-  const [output, setOutput] = useState<Output<unknown> | null>(null);
-  const stopAt = (next: Phase, shown: Output<unknown> | null): void => {
-    setPhase(next);
-    setOutput(shown);
-  };
-  const undo = async (): Promise<void> => {
-    stopAt("running", null);
-    const unchecked = phase === "warned" ? [] : steps.filter(isSetting);
-    for (const step of unchecked) {
-      const preview = await runToEnd({
-        ...step,
-        flags: { ...step.flags, "dry-run": true },
-      });
-      if (preview.exitCode !== 0) return stopAt("ready", preview);
-      if (preview.notes.some((note) => note.startsWith("warning"))) {
-        return stopAt("warned", preview);
-      }
-    }
-    for (const step of steps) {
-      const result = await runToEnd(
-        phase === "warned" && isSetting(step)
-          ? { ...step, flags: { ...step.flags, yes: true } }
-          : step,
-      );
-      if (result.exitCode !== 0) {
-        return stopAt(result.isLost ? "lost" : "ready", result);
-      }
-    }
-    stopAt("done", null);
-    onChanged?.();
-  };
+export function Undo({ steps, show, onChanged }: UndoProps) {
+  const [index, setIndex] = useState(0);
+  const [live, setLive] = useState<string | null>(null);
+  const change = useChange({
+    onApplied: ({ exitCode }) => {
+      if (exitCode === 0) setIndex(index + 1);
+      onChanged?.();
+    },
+  });
+  const step = steps.at(index);
+  const movesOffsets = step?.command === "offset import";
+  const start = (): void =>
+    step && change.start(
+      live && movesOffsets
+        ? { ...step, flags: { ...step.flags, live: true } }
+        : step,
+      step.flags?.expect ? "never" : "always",
+    );
+  useEffect(() => void (index > 0 && start()), [index]);
+  useEffect(() => {
+    if (change.result.namedFlags?.live) setLive(live ?? "");
+  }, [change.result.namedFlags]);
+  if (step === undefined) return <p class="empty">The change is undone.</p>;
+  const isAsking = change.result.preview && change.result.exitCode === 0;
   return (
-    <>
-      {output && <Notes of={output} />}
-      {phase === "lost" && <Warning>{MAY_BE_APPLIED}</Warning>}
-      <p class="empty">
-        {phase === "done"
-          ? "The change is undone."
-          : (
-            <button type="button" disabled={phase === "running"} onClick={undo}>
-              {phase === "warned" ? "Undo anyway" : "Undo"}
-            </button>
+    <div role="group" aria-label="Undo">
+      <Outcome
+        change={change}
+        controls={{ live: LIVE_LABEL }}
+        show={change.isPreview && (movesOffsets || steps.length === 1)
+          ? show
+          : undefined}
+        confirm="Undo anyway"
+        insist={change.wanted?.flags?.live
+          ? "Undo, wherever the group is"
+          : undefined}
+      />
+      {!isAsking && (
+        <p class="empty undo">
+          {live !== null && (
+            <Check label={LIVE_LABEL} value={live} set={setLive} />
           )}
-      </p>
-    </>
+          <Button disabled={change.isRunning} onPress={start}>Undo</Button>
+        </p>
+      )}
+    </div>
   );
 }

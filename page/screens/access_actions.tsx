@@ -2,6 +2,8 @@
 
 import { Action, type Changes } from "../parts/action.tsx";
 import { Check, Choice, Field, useFields } from "../parts/form.tsx";
+import { type NewPassword, showPassword } from "../parts/passwords.tsx";
+import type { Output } from "../use_call.ts";
 
 /** The operations of each resource type, by its flag. */
 export const OPERATIONS: Readonly<Record<string, readonly string[]>> = {
@@ -59,6 +61,9 @@ export function ChangeAcl({ onChanged }: Changes) {
       title="Add or remove an ACL"
       button={verb === "add" ? "Add ACL" : "Remove ACL"}
       call={{ command: `acl ${verb}`, args: [user, operation], flags }}
+      asks={verb === "add" ? "never" : "if-warned"}
+      confirm="Remove it anyway"
+      controls={{ prefix: "Prefix", deny: "Deny" }}
       done={() => "Done."}
       onChanged={onChanged}
     >
@@ -99,11 +104,11 @@ export function ChangeUser({ onChanged }: Changes) {
     typed: "",
   });
   const isConfirmed = verb === "create" || typed === user;
-  const done = (name: string, [row]: readonly unknown[]) => {
-    const { password } = row as { password?: string };
+  const done = (_: string, { rows: [row] }: Output<unknown>) => {
+    const { user, password } = row as Partial<NewPassword>;
     return password === undefined
-      ? `Deleted ${name}.`
-      : `The password of ${name} is shown only once: ${password}`;
+      ? `Deleted ${user}.`
+      : `Set a password for ${user}.`;
   };
   return (
     <Action
@@ -117,6 +122,9 @@ export function ChangeUser({ onChanged }: Changes) {
         }
         : null}
       done={done}
+      onDone={({ rows: [row] }) => {
+        if ((row as NewPassword).password) showPassword(row as NewPassword);
+      }}
       onChanged={onChanged}
     >
       <Choice

@@ -5,6 +5,7 @@ import type {
   BrokerRow,
   CertificateRow,
   DirectoryRow,
+  EventRecord,
 } from "../../core/broker/features/console/rows.ts";
 import {
   byteRate,
@@ -13,6 +14,7 @@ import {
   millis,
   moment,
   percent,
+  visible,
 } from "../format.ts";
 import { Badge, Heading, Meter, Named, Warning } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
@@ -51,6 +53,11 @@ export function NoLoad() {
   );
 }
 
+function stateOf({ state, address, isResponding }: BrokerRow): string {
+  if (state === "away") return "offline";
+  return address && !isResponding ? "not responding" : state;
+}
+
 const BROKER_COLUMNS: Column<BrokerRow>[] = [
   BROKER,
   column(
@@ -58,12 +65,14 @@ const BROKER_COLUMNS: Column<BrokerRow>[] = [
     (row) => row.state,
     (row) => (
       <Badge
-        tone={row.state === "away" ? "bad" : row.state === "gone" ||
-            row.problems.length + marksOf(row).length > 0
+        tone={row.state === "away" || !row.isResponding && row.address
+          ? "bad"
+          : row.state === "gone" ||
+              row.problems.length + marksOf(row).length > 0
           ? "warn"
           : "good"}
       >
-        {[row.state === "away" ? "offline" : row.state, ...marksOf(row)].join(
+        {[stateOf(row), ...marksOf(row)].join(
           ", ",
         )}
       </Badge>
@@ -135,7 +144,8 @@ export function Brokers({ params: { name } }: { params: Params }) {
         : <Heading title="Brokers" />}
       <Card title="Load" of={brokers} output="yaml">
         {problems.map((text) => <Warning key={text}>{text}</Warning>)}
-        {rows.some((row) => row.address && !reportsLoad(row)) && <NoLoad />}
+        {rows.some((row) => row.isResponding && !reportsLoad(row)) &&
+          <NoLoad />}
         <Table
           rows={rows}
           columns={BROKER_COLUMNS}
@@ -158,7 +168,43 @@ export function Brokers({ params: { name } }: { params: Params }) {
           empty="No broker reports a TLS listener."
         />
       </Card>
-      {name && rows[0]?.address && <Configs type="broker" name={name} />}
+      {name && rows[0] && !rows[0].isResponding && <Offline of={rows[0]} />}
+      {name && rows[0]?.isResponding && <Configs type="broker" name={name} />}
     </>
+  );
+}
+
+/** Since when a broker is offline, why, and what to do. */
+function Offline({ of: { id, state } }: { of: BrokerRow }) {
+  const events = useCall<EventRecord>({
+    command: "cluster events",
+    flags: { kind: "broker-stopped,broker-unreachable" },
+  });
+  const last = events.rows.filter(({ broker }) => broker === id)
+    .toSorted((a, b) => a.lastTime.localeCompare(b.lastTime)).at(-1);
+  return (
+    // The command fails for the events of this very broker.
+    <Card
+      title="Offline"
+      of={{ ...events, notes: [] }}
+      outcome={
+        <p class="diagnosis">
+          <strong>
+            {last
+              ? `At ${moment(Date.parse(last.lastTime))}, ${last.kind}: ${
+                visible(last.cause)
+              }.`
+              : events.exitCode !== null &&
+                "No broker that responds has reported when or why it stopped."}
+          </strong>{" "}
+          {state === "gone"
+            ? "It holds no replicas."
+            : "Its replicas catch up when it is back."}{" "}
+          Check its machine, read the end of its log, and start it. If it is
+          lost for good, preview its removal with{" "}
+          <code>kq broker remove {id} --dry-run</code>.
+        </p>
+      }
+    />
   );
 }

@@ -8,7 +8,7 @@ import { Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { type Column, column, Table } from "../parts/table.tsx";
 import { link, type Params } from "../place.ts";
 import { useCall } from "../use_call.ts";
-import { withZone } from "./message_search.tsx";
+import { localText, withZone } from "../time.ts";
 
 const AREAS = [
   ["", "everything"],
@@ -48,13 +48,14 @@ export const EVENT_COLUMNS: Column<EventRecord>[] = [
 
 function subjectCell({ subject, group, topic }: EventRecord) {
   const name = group ?? topic;
-  return name === null
-    ? visible(subject)
-    : (
-      <a href={link(group === null ? "topics" : "groups", { name })}>
-        {visible(subject)}
-      </a>
-    );
+  return name === null ? <span class="unbroken">{visible(subject)}</span> : (
+    <a
+      class="unbroken"
+      href={link(group === null ? "topics" : "groups", { name })}
+    >
+      {visible(subject)}
+    </a>
+  );
 }
 
 export function Events({ params }: { params: Params }) {
@@ -83,7 +84,8 @@ export function EventList(
   return (
     <Card
       title="Recent events"
-      of={{ ...events, notes: events.notes.map(withLocalTimes) }}
+      of={events}
+      controls={hasForm ? { since: "Since", until: "Until" } : {}}
       form={hasForm && <Search filter={filter} />}
     >
       <Table
@@ -92,13 +94,6 @@ export function EventList(
         empty="No events."
       />
     </Card>
-  );
-}
-
-function withLocalTimes(note: string): string {
-  return note.replaceAll(
-    /[\d-]{10}T[\d:]{8}Z/g,
-    (time) => moment(Date.parse(time)),
   );
 }
 
@@ -113,14 +108,20 @@ function Search({ filter }: { filter: Params }) {
   } = filter;
   const [values, bind] = useFields({
     kind,
-    since,
-    until,
+    since: localText(since),
+    until: localText(until),
     topic,
     group,
     client,
   });
+  const submit = () =>
+    location.hash = link("events", {
+      ...values,
+      since: withZone(values.since),
+      until: withZone(values.until),
+    });
   return (
-    <Form onSubmit={() => location.hash = link("events", values)}>
+    <Form onSubmit={submit}>
       <Choice label="About" of={AREAS} {...bind("kind")} />
       <Field
         label="Since"

@@ -13,6 +13,7 @@ import {
 } from "../parts/table.tsx";
 import { type Called, useCall } from "../use_call.ts";
 import { type Diagnosis, DiagnosisBadge } from "./group_progress.tsx";
+import { REDRIVE_GROUP } from "../../core/tools/queues/dead_letters.ts";
 
 export interface GroupRow {
   readonly group: string;
@@ -77,8 +78,9 @@ export function protocolOf(
     : `classic (${protocolType})`;
 }
 
-export function mayBeBehind({ lag, isComplete }: GroupRow): boolean {
-  return Boolean(lag) || !isComplete;
+/** The group of redrives has no consumer that could catch up. */
+export function mayBeBehind({ group, lag, isComplete }: GroupRow): boolean {
+  return group !== REDRIVE_GROUP && (Boolean(lag) || !isComplete);
 }
 
 export function byLag(groups: readonly GroupRow[]): GroupRow[] {

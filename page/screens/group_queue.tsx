@@ -1,14 +1,13 @@
 // The record counts of a share group, and the redrive of its dead letters: always a preview first.
 
-import { useState } from "preact/hooks";
 import { count, counted } from "../format.ts";
 import { Tiles } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
-import { Form } from "../parts/form.tsx";
+import { Check, Field, useFields } from "../parts/form.tsx";
 import { type Column, column, figure, Table } from "../parts/table.tsx";
-import { acceptanceOf } from "../harm.ts";
+import { Action } from "../parts/action.tsx";
 import { useCall } from "../use_call.ts";
-import { useVisit } from "../visit.ts";
+import { REDRIVE_GROUP } from "../../core/tools/queues/dead_letters.ts";
 
 /** Apache Kafka does not report them. */
 export interface QueueCounts {
@@ -49,10 +48,18 @@ export function QueueTiles({ of }: { of: QueueCounts }) {
   );
 }
 
+const CONTROLS = {
+  to: "To topic",
+  "progress-group": "Progress group",
+  untracked: "Also those already sent",
+};
+
 export function DeadLetters({ group }: { group: string }) {
-  const { mayWrite } = useVisit();
-  const [step, setStep] = useState<"preview" | "send" | null>(null);
-  const [acceptance, setAcceptance] = useState({});
+  const [{ to, progress, untracked }, bind] = useFields({
+    to: "",
+    progress: "",
+    untracked: "",
+  });
   const configs = useCall<{ name: string; value: string | null }>({
     command: "config get",
     args: ["group", group],
@@ -60,68 +67,51 @@ export function DeadLetters({ group }: { group: string }) {
   const topic = configs.rows.find(({ name }) =>
     name === "errors.deadletterqueue.topic.name"
   )?.value;
-  const redrive = useCall<Letter>(
-    topic && step
-      ? {
+  if (!topic) {
+    return (
+      <Card title="Dead letters" of={configs} canRefresh>
+        <p class="empty">
+          This group has no dead-letter topic, so it discards rejected records
+          and those that are out of attempts.
+        </p>
+      </Card>
+    );
+  }
+  return (
+    <Action
+      title="Dead letters"
+      button={`Preview a redrive of ${topic}`}
+      previewsReadOnly
+      call={{
         command: "queue redrive",
         args: [topic],
-        flags: { group, "dry-run": step === "preview", ...acceptance },
-      }
-      : null,
-    "once",
-  );
-  if (configs.exitCode !== 0) {
-    return <Card title="Dead letters" of={configs} canRefresh />;
-  }
-  const preview = () => {
-    setAcceptance({});
-    setStep("preview");
-    redrive.again();
-  };
-  const send = () => {
-    setAcceptance(acceptanceOf(redrive.notes));
-    setStep("send");
-  };
-  const form = topic
-    ? (
-      <Form onSubmit={preview}>
-        <button type="submit">Preview a redrive of {topic}</button>
-      </Form>
-    )
-    : (
-      <p class="empty">
-        This group has no dead-letter topic, so it discards rejected records and
-        those that are out of attempts.
-      </p>
-    );
-  return (
-    <Card
-      title="Dead letters"
-      of={redrive}
-      writes={step === "send"}
-      form={form}
-    >
-      <Table
-        rows={redrive.rows}
-        columns={COLUMNS}
-        empty="There are no dead letters to send back."
-      />
-      {step === "preview" && redrive.exitCode !== null &&
-        redrive.rows.length > 0 && (
-        <p class="empty">
-          {mayWrite
-            ? (
-              <button
-                type="button"
-                class="danger"
-                onClick={send}
-              >
-                Redrive {counted(redrive.rows.length, "record")}
-              </button>
-            )
-            : "This console only reads. Run the command below without --dry-run, or set http.console=write."}
-        </p>
+        flags: {
+          group,
+          to,
+          ...untracked ? { untracked: true } : { "progress-group": progress },
+        },
+      }}
+      controls={CONTROLS}
+      show={(rows) => (
+        <Table
+          rows={rows as Letter[]}
+          columns={COLUMNS}
+          empty="There are no dead letters to send back."
+        />
       )}
-    </Card>
+      confirm={({ length }) =>
+        length > 0 ? `Redrive ${counted(length, "record")}` : null}
+      done={(_, { rows }) => `Sent ${counted(rows.length, "record")}.`}
+    >
+      <Field label={CONTROLS.to} placeholder="their source" {...bind("to")} />
+      {!untracked && (
+        <Field
+          label={CONTROLS["progress-group"]}
+          placeholder={REDRIVE_GROUP}
+          {...bind("progress")}
+        />
+      )}
+      <Check label={CONTROLS.untracked} {...bind("untracked")} />
+    </Action>
   );
 }

@@ -1,17 +1,24 @@
 // Resets a group's offsets, always with a preview first.
 
 import { useEffect, useState } from "preact/hooks";
-import type { CallFlags } from "../../core/platform/base/command_call.ts";
+import type { Call, CallFlags } from "../../core/platform/base/command_call.ts";
 import { counted, digits } from "../format.ts";
+import { ChangeCard } from "../parts/action.tsx";
 import { Badge } from "../parts/basics.tsx";
-import { Card } from "../parts/card.tsx";
-import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
+import {
+  Button,
+  Check,
+  Choice,
+  Field,
+  Form,
+  useFields,
+} from "../parts/form.tsx";
+import { Notes } from "../parts/notes.tsx";
+import { Outdated } from "../parts/outcome.tsx";
 import { type Column, column, figure, Table } from "../parts/table.tsx";
-import { acceptanceOf } from "../harm.ts";
-import { useCall } from "../use_call.ts";
-import { useVisit } from "../visit.ts";
-import { TIME_EXAMPLE, withZone } from "./message_search.tsx";
-import { UndoButton } from "../parts/undo.tsx";
+import { LIVE_LABEL } from "../parts/undo.tsx";
+import { useChange } from "../use_change.ts";
+import { TIME_EXAMPLE, withZone } from "../time.ts";
 import { OneRecord } from "./messages.tsx";
 import { useNextRecord } from "./next_record.ts";
 
@@ -28,7 +35,7 @@ interface Change {
 interface ResetProps {
   readonly group: string;
   readonly topics: readonly string[];
-  readonly hasMembers: boolean;
+  readonly isShare: boolean;
   readonly onChanged: () => void;
 }
 
@@ -81,9 +88,9 @@ const COLUMNS: Column<Change>[] = [
   ),
 ];
 
-export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
-  const { mayWrite } = useVisit();
-  const [request, setRequest] = useState<CallFlags | null>(null);
+export function Reset({ group, topics, isShare, onChanged }: ResetProps) {
+  /** Set while the card is about the group's next record. */
+  const [skip, setSkip] = useState<{ isRenewed: boolean } | null>(null);
   const [fields, bind] = useFields({
     topic: "",
     partition: "",
@@ -91,43 +98,47 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
     value: "",
     live: "",
     isolation: "",
-  }, () => setRequest(null));
-  const isSkip = fields.target === "skip";
-  const next = useNextRecord(
-    isSkip && request
-      ? { group, partition: `${request.topic}`, isolation: fields.isolation }
-      : null,
-  );
-  // If the group has moved on since the preview, a shift would skip another record.
-  const flags: CallFlags | null = !isSkip
-    ? request
-    : next.record
-    ? { ...request, "to-offset": `${next.record.offset + 1}` }
-    : null;
-  const reset = useCall<Change>(
-    flags && { command: "offset reset", args: [group], flags },
-    "once",
-  );
-  useEffect(() => {
-    if (flags?.execute && reset.exitCode !== null) onChanged();
-  }, [reset.exitCode]);
-  const { asks, example } = TARGETS[fields.target];
+  }, () => {
+    setSkip(null);
+    change.clear();
+  });
+  const { partition, target, value, live, isolation } = fields;
+  const isSkip = target === "skip";
+  const { asks, example } = TARGETS[target];
   const topic = fields.topic || (isSkip ? topics[0] ?? "" : "");
-  const apply = () =>
-    setRequest({ ...request, ...acceptanceOf(reset.notes), execute: true });
-  const preview = () => {
-    const { partition, target, value, live } = fields;
-    // Once the earlier calls are gone from the screen, the same request runs them again.
-    setRequest(null);
-    setTimeout(() =>
-      setRequest({
-        topic: topic && partition ? `${topic}:${partition}` : topic,
-        "all-topics": topic === "",
-        ...!isSkip && { [target]: asks ? withZone(value) : true },
-        live: live !== "",
-      })
-    );
+  const scope = topic && partition ? `${topic}:${partition}` : topic;
+  const callOf = (move: CallFlags): Call => ({
+    command: "offset reset",
+    args: [group],
+    flags: {
+      topic: scope,
+      "all-topics": scope === "",
+      ...move,
+      live: live !== "",
+      execute: true,
+    },
+  });
+  const findNext = (isRenewed: boolean): void => {
+    // Once the earlier calls are gone from the screen, the same search runs them again.
+    setSkip(null);
+    change.clear();
+    setTimeout(() => setSkip({ isRenewed }));
   };
+  const change = useChange({
+    onApplied: onChanged,
+    onOutdated: isSkip ? () => findNext(true) : undefined,
+  });
+  const next = useNextRecord(skip && { group, partition: scope, isolation });
+  useEffect(() => {
+    if (!next.record) return;
+    const call = callOf({ "to-offset": `${next.record.offset + 1}` });
+    change.start(call, "always", skip?.isRenewed);
+  }, [next.record]);
+  const preview = (): void =>
+    isSkip ? findNext(false) : change.start(
+      callOf({ [target]: asks ? withZone(value) : true }),
+      "always",
+    );
   const form = (
     <Form onSubmit={preview}>
       <Choice
@@ -164,53 +175,51 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
           {...bind("isolation")}
         />
       )}
-      {hasMembers && (
-        <Check label="Make its members join again" {...bind("live")} />
-      )}
-      <button type="submit">Preview</button>
+      {!isShare && <Check label={LIVE_LABEL} {...bind("live")} />}
+      <Button disabled={change.isRunning}>Preview</Button>
     </Form>
   );
-  if (isSkip && !next.record) {
-    return (
-      <Card title="Reset offsets" of={next.search} form={form}>
-        <p class="empty">{next.obstacle}</p>
-      </Card>
-    );
-  }
-  // Markers and gaps are no records.
-  const rows = reset.rows.map((row) =>
-    isSkip && row.difference! > 0 ? { ...row, difference: 1 } : row
+  const show = (rows: readonly unknown[]) => (
+    <Table
+      rows={rows as Change[]}
+      columns={COLUMNS}
+      empty="There is nothing to move."
+    />
+  );
+  const showSkip = (rows: readonly unknown[]) => (
+    <>
+      {next.record && <OneRecord of={next.record} />}
+      {/* Markers and gaps are no records. */}
+      {show((rows as Change[]).map((row) =>
+        row.difference! > 0 ? { ...row, difference: 1 } : row
+      ))}
+    </>
   );
   return (
-    <Card
+    <ChangeCard
       title="Reset offsets"
-      of={reset}
-      writes={flags?.execute === true}
-      also={[next.search]}
-      form={form}
+      change={change}
+      form={<fieldset disabled={change.isRunning}>{form}</fieldset>}
+      controls={{ live: LIVE_LABEL, topic: "Topic" }}
+      show={isSkip ? showSkip : show}
+      showUndo={show}
+      confirm={(rows, isComplete) =>
+        isComplete && rows.length > 0
+          ? `Reset ${counted(rows.length, "offset")}`
+          : null}
+      insist={live && !isSkip ? "Reset, wherever the group is" : undefined}
+      canUndo
+      onChanged={onChanged}
     >
-      {next.record && <OneRecord of={next.record} />}
-      <Table
-        rows={rows}
-        columns={COLUMNS}
-        empty="There is nothing to move."
-      />
-      {reset.exitCode === 0 && !flags?.execute && (
-        <p class="empty">
-          {mayWrite
-            ? (
-              <button
-                type="button"
-                class="danger"
-                onClick={apply}
-              >
-                Reset {counted(reset.rows.length, "offset")}
-              </button>
-            )
-            : "This console only reads. Run the command below with --execute, or set http.console=write."}
-        </p>
+      {skip && !next.record && (
+        <>
+          {skip.isRenewed && <Outdated />}
+          {!!next.search.exitCode && <Notes of={next.search} isChange />}
+          <p class="empty">
+            {next.search.exitCode === null ? "Waiting…" : next.obstacle}
+          </p>
+        </>
       )}
-      {reset.undo && <UndoButton steps={reset.undo} onChanged={onChanged} />}
-    </Card>
+    </ChangeCard>
   );
 }

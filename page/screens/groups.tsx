@@ -18,7 +18,7 @@ import {
 } from "./group_progress.tsx";
 import { Reset } from "./group_reset.tsx";
 import { Action } from "../parts/action.tsx";
-import { Field, useFields } from "../parts/form.tsx";
+import { Field, trimmed, useFields } from "../parts/form.tsx";
 import { EventList } from "./events.tsx";
 
 interface Lag {
@@ -175,12 +175,12 @@ function Group({ name }: { name: string }) {
           </>
         )}
       </Card>
-      {group?.diagnosis && <LagChart group={name} />}
+      {group?.diagnosis && !isShare && <LagChart group={name} />}
       {known && (
         <Reset
           group={name}
           topics={[...new Set(known.partitions.map(({ topic }) => topic))]}
-          hasMembers={known.members.length > 0 && !isShare}
+          isShare={isShare}
           onChanged={described.again}
         />
       )}
@@ -197,9 +197,10 @@ function DeleteGroup({ name }: { name: string }) {
   return (
     <Action
       title="Delete the group"
-      button="Delete"
+      button="Preview the deletion"
+      confirm="Delete the group"
       canUndo
-      call={typed === name
+      call={typed === trimmed(name)
         ? { command: "group delete", args: [name], flags: { yes: true } }
         : null}
       done={(group) => `Deleted ${group} and its offsets.`}

@@ -4,14 +4,21 @@ import { useState } from "preact/hooks";
 import type { SessionInfo } from "../../core/broker/features/console/call.ts";
 import { logIn } from "../api.ts";
 import { Choice, Field, Form, useFields } from "../parts/form.tsx";
+import { Warning } from "../parts/basics.tsx";
 
-export function Login({ logins }: Pick<SessionInfo, "logins">) {
+export function Login(
+  { logins, hasEnded }: Pick<SessionInfo, "logins"> & { hasEnded: boolean },
+) {
   const [error, setError] = useState("");
-  const [{ by, user, secret }, bind] = useFields({
-    by: `${logins[0]}`,
-    user: "",
-    secret: "",
-  }, () => setError(""));
+  const [{ by, user, secret }, bind] = useFields(
+    {
+      by: `${logins[0]}`,
+      user: "",
+      secret: "",
+    },
+    () => setError(""),
+    ["secret"],
+  );
   if (logins.length === 0) {
     return (
       <p class="notes bad">
@@ -30,6 +37,12 @@ export function Login({ logins }: Pick<SessionInfo, "logins">) {
       <header>
         <h1>Log in</h1>
       </header>
+      {hasEnded && (
+        <Warning>
+          Your session has ended. That happens after 12 hours, when your
+          password changes or your token expires, and when the broker restarts.
+        </Warning>
+      )}
       <Form onSubmit={submit}>
         <p>Log in as a user of this cluster. Your ACLs decide what you see.</p>
         {logins.length > 1 && (

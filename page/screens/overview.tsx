@@ -10,12 +10,10 @@ import {
   byteRate,
   bytes,
   count,
-  counted,
   duration,
   millis,
   percent,
   rate,
-  sentence,
   visible,
 } from "../format.ts";
 import { Heading, Tiles } from "../parts/basics.tsx";
@@ -34,25 +32,7 @@ import {
 import { marksOf, NoLoad, reportsLoad } from "./brokers.tsx";
 import { EVENT_COLUMNS } from "./events.tsx";
 import { Choice } from "../parts/form.tsx";
-
-interface Health {
-  readonly isPartial?: boolean;
-  /** The card shows the reasons, which the command prints as warnings. */
-  readonly notChecked?: readonly { readonly check: string }[];
-  readonly problems: readonly string[];
-  readonly brokers: readonly number[];
-  readonly missingBrokers: readonly number[];
-  readonly topicCount: number;
-  readonly partitionCount: number;
-  readonly unavailable: readonly unknown[];
-  readonly underMinIsr: readonly unknown[];
-}
-
-interface Problem {
-  readonly text: string;
-  /** A link to the details. */
-  readonly href: string;
-}
+import { type Health, type Problem, Verdict } from "./verdict.tsx";
 
 /** A lag is reported if it is above this and has grown for this many samples in a row. */
 const LAG_HIGH = 1000;
@@ -68,7 +48,10 @@ const SPANS = [
 ] as const;
 
 export function Overview() {
-  const health = useCall<Health>({ command: "cluster health" });
+  const health = useCall<Health>({
+    command: "cluster health",
+    flags: { groups: true },
+  });
   const brokers = useCall<BrokerRow>({
     command: "broker list",
     flags: { all: true },
@@ -89,6 +72,7 @@ export function Overview() {
   const behind = byLag(groups.rows).filter(mayBeBehind);
   const others = [
     ...brokers.rows.flatMap(brokerProblems),
+    ...brokers.rows.flatMap(brokerNotes),
     ...useGrowingLags(groups.rows),
   ];
   return (
@@ -98,7 +82,6 @@ export function Overview() {
         <Verdict
           health={health.rows[0]}
           others={others}
-          notes={brokers.rows.flatMap(brokerNotes)}
           failedChecks={[
             ...failureOf(brokers) ? ["the brokers' own reports"] : [],
             ...failureOf(groups) ? ["the lag of groups"] : [],
@@ -163,7 +146,6 @@ function brokerProblems({ id, problems }: BrokerRow): Problem[] {
   }));
 }
 
-/** States that are listed, but do not change the verdict. */
 function brokerNotes(row: BrokerRow): Problem[] {
   const states = [
     ...row.state === "gone" ? ["registered but gone"] : [],
@@ -179,7 +161,7 @@ function useGrowingLags(groups: readonly GroupRow[]): Problem[] {
   const seen = useRef(new Map<string, { lag: number; rises: number }>());
   return useMemo(() => {
     seen.current = new Map(
-      byLag(groups).map(({ group, lag }) => {
+      byLag(groups).filter(mayBeBehind).map(({ group, lag }) => {
         const before = seen.current.get(group);
         const rises = before && lag && lag > before.lag ? before.rises + 1 : 0;
         return [group, { lag: lag ?? 0, rises }];
@@ -194,68 +176,6 @@ function useGrowingLags(groups: readonly GroupRow[]): Problem[] {
         href: link("groups", { name }),
       }));
   }, [groups]);
-}
-
-function Verdict(
-  { health, others, notes, failedChecks }: {
-    health: Health;
-    others: readonly Problem[];
-    notes: readonly Problem[];
-    /** The page's own checks whose calls have failed. */
-    failedChecks: readonly string[];
-  },
-) {
-  const notChecked = [
-    ...health.notChecked?.map(({ check }) => check) ?? [],
-    ...failedChecks,
-  ];
-  const problems = [
-    ...health.problems.map((text) => ({
-      text,
-      href: link(text.includes("kq topic") ? "topics" : "brokers"),
-    })),
-    ...others,
-  ];
-  const [tone, verdict] =
-    health.unavailable.length + health.underMinIsr.length > 0
-      ? ["bad", "Some partitions are unavailable"]
-      // One line only says that ACLs hide topics from this user.
-      : problems.length > (health.isPartial ? 1 : 0)
-      ? ["warn", "Available, but needs attention"]
-      : notChecked.length > 0 && !health.isPartial
-      ? ["warn", "No problem found, but not everything was checked"]
-      : [
-        "good",
-        health.isPartial ? "All that you may see is well" : "All is well",
-      ];
-  const upCount = health.brokers.length;
-  const size = [
-    `${upCount} of ${
-      counted(upCount + health.missingBrokers.length, "broker")
-    } up`,
-    counted(health.topicCount, "topic"),
-    counted(health.partitionCount, "partition"),
-  ];
-  return (
-    <div class={`verdict ${tone}`} data-testid="verdict">
-      <strong>{verdict}</strong>
-      <p>{size.join(" · ")}</p>
-      <ul>
-        {[...problems, ...notes].map(({ text, href }, index) => {
-          const [words, command] = visible(text).split(/ \((kq [a-z -]+)\)$/);
-          return (
-            <li key={index}>
-              <a href={href}>{sentence(words)}</a>
-              {command && <code>{command}</code>}
-            </li>
-          );
-        })}
-        {notChecked.map((check) => (
-          <li key={check}>Not checked: {visible(check)}.</li>
-        ))}
-      </ul>
-    </div>
-  );
 }
 
 interface LoadProps {

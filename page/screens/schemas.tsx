@@ -86,13 +86,14 @@ function RegisterSchema({ name = "", onChanged }: Changes & { name?: string }) {
     <Action
       title="Register a schema"
       button="Register"
-      call={schema.trim() === "" ? null : {
+      call={schema === "" ? null : {
         command: "schema register",
         args: [subject, "-"],
         flags: { type },
         input: schema,
       }}
-      done={(_, [row]) => `Registered with id ${(row as { id: number }).id}.`}
+      done={(_, { rows: [row] }) =>
+        `Registered with id ${(row as { id: number }).id}.`}
       onChanged={onChanged}
     >
       <Field

@@ -1,12 +1,13 @@
 // The forms that change topics. Each shows the command that it ran.
 
-import { bytes, setting } from "../format.ts";
+import { bytes, moment, setting } from "../format.ts";
 import { Card } from "../parts/card.tsx";
-import { Check, Field, useFields } from "../parts/form.tsx";
+import { Button, Check, Field, useFields } from "../parts/form.tsx";
 import { type Column, column, figure, Table } from "../parts/table.tsx";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
-import { Action, type Changes, useAction } from "../parts/action.tsx";
+import { useChange } from "../use_change.ts";
+import { Action, ChangeCard, type Changes } from "../parts/action.tsx";
 
 export function CreateTopic({ onChanged }: Changes) {
   const [{ name, partitions, replicas, config }, bind] = useFields({
@@ -21,6 +22,11 @@ export function CreateTopic({ onChanged }: Changes) {
       title="Create a topic"
       button="Create"
       call={{ command: "topic create", args: [name], flags }}
+      controls={{
+        partitions: "Partitions",
+        "replication-factor": "Replicas",
+        config: "Setting",
+      }}
       done={(topic) => `Created ${topic}.`}
       onChanged={onChanged}
     >
@@ -79,7 +85,8 @@ export function ConfigureTopic(
     <Action
       title="Configure"
       button="Preview the change"
-      confirm={{ button: "Save", show: showChanges }}
+      confirm="Save"
+      show={showChanges}
       canUndo
       call={key ? call : null}
       done={() => "Saved."}
@@ -93,20 +100,14 @@ export function ConfigureTopic(
 }
 
 export function AddPartitions(
-  { name, count, onChanged }: Changes & { name: string; count: number },
+  { name, onChanged }: Changes & { name: string },
 ) {
   const [{ partitions }, bind] = useFields({ partitions: "" });
-  const show = () =>
-    showChanges([{
-      name: "partitions",
-      oldValue: `${count}`,
-      newValue: partitions,
-    }]);
   return (
     <Action
       title="Add partitions"
       button="Preview the increase"
-      confirm={{ button: "Add the partitions", show }}
+      confirm="Add the partitions"
       call={partitions
         ? { command: "topic alter", args: [name], flags: { partitions } }
         : null}
@@ -130,10 +131,18 @@ export function DeleteTopic({ name }: { name: string }) {
   return (
     <Action
       title="Delete the topic"
-      button="Delete"
+      button="Preview the deletion"
+      confirm="Delete the topic"
       call={call}
-      done={(topic) => `Deleted ${topic}.`}
+      done={(topic, { undo }) =>
+        undo
+          ? `Deleted ${topic}. It is in the trash, and the Topics screen can undelete it.`
+          : `Deleted ${topic}.`}
     >
+      <p class="notes">
+        Unless the preview warns otherwise, the topic goes to the trash, for 24
+        hours by default.
+      </p>
       <Field label="Type the topic's name" {...bind("typed")} />
     </Action>
   );
@@ -154,45 +163,64 @@ export function DeletedTopics({ onChanged }: Changes) {
     command: "topic list",
     flags: { deleted: true },
   });
-  const { result, submit, isRunning } = useAction(() => {
-    deleted.again();
-    onChanged?.();
+  const [{ as }, bind] = useFields({ as: "" });
+  const change = useChange({
+    onApplied: () => {
+      deleted.again();
+      onChanged?.();
+    },
   });
   const undelete = ({ name, topicId }: DeletedTopic) => (
-    <button
-      type="button"
-      disabled={!mayWrite || isRunning}
-      onClick={() =>
-        submit({
+    <Button
+      disabled={!mayWrite || change.isRunning}
+      onPress={() =>
+        change.start({
           command: "topic undelete",
           args: [name],
-          flags: { id: topicId },
-        })}
+          flags: { id: topicId, as },
+        }, "never")}
     >
       Undelete {name}
-    </button>
+    </Button>
   );
   return (
     <>
       {deleted.rows.length > 0 && (
-        <Card title="Deleted topics" of={deleted}>
+        <Card
+          title="Deleted topics"
+          of={deleted}
+          tools={mayWrite && (
+            <Field
+              label="Restore as"
+              placeholder="its own name"
+              {...bind("as")}
+            />
+          )}
+        >
           <Table
             rows={deleted.rows}
             columns={[
               column<DeletedTopic>("Topic", (row) => row.name),
               figure<DeletedTopic>("Partitions", (row) => row.partitionCount),
               figure<DeletedTopic>("On disk", (row) => row.sizeBytes, bytes),
-              column<DeletedTopic>("Kept until", (row) => row.expires),
+              column<DeletedTopic>(
+                "Kept until",
+                (row) => moment(Date.parse(row.expires)),
+              ),
               column<DeletedTopic>("Action", (row) => row.name, undelete),
             ]}
             empty="No deleted topics."
           />
         </Card>
       )}
-      {result.call && (
-        <Card title="Undelete" of={result} writes>
-          {result.exitCode === 0 && <p class="empty">Restored.</p>}
-        </Card>
+      {change.wanted && (
+        <ChangeCard
+          title="Undelete"
+          change={change}
+          controls={{ as: "Restore as" }}
+        >
+          {change.isDone && <p class="empty">Restored.</p>}
+        </ChangeCard>
       )}
     </>
   );

@@ -2,8 +2,19 @@
 
 import { Action, type Changes } from "../parts/action.tsx";
 import { Warning } from "../parts/basics.tsx";
-import { Check, Choice, Field, TextArea, useFields } from "../parts/form.tsx";
-import { encodeFlagOf, useTopicSchemas } from "./topic_schemas.ts";
+import {
+  Check,
+  Choice,
+  Field,
+  TextArea,
+  trimmed,
+  useFields,
+} from "../parts/form.tsx";
+import {
+  encodeFlagOf,
+  readTopicSchemas,
+  useTopicSchemas,
+} from "./topic_schemas.ts";
 
 const ENCODINGS = [
   ["text", "as text"],
@@ -14,14 +25,18 @@ const ENCODINGS = [
 
 export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
   const [{ key, value, partition, tombstone, chosen, headers }, bind] =
-    useFields({
-      headers: "",
-      key: "",
-      value: "",
-      partition: "",
-      tombstone: "",
-      chosen: "",
-    });
+    useFields(
+      {
+        headers: "",
+        key: "",
+        value: "",
+        partition: "",
+        tombstone: "",
+        chosen: "",
+      },
+      undefined,
+      ["key", "value"],
+    );
   const schemas = useTopicSchemas(name);
   const encode = chosen || encodeFlagOf(schemas.sides) || "text";
   // A null key or value is never encoded.
@@ -33,13 +48,25 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
     key: key || undefined,
     value: tombstone ? null : value,
     partition: partition ? Number(partition) : undefined,
-    headers: headers.trim() === ""
+    headers: headers === ""
       ? undefined
       : headers.split("\n").filter((line) => line.trim() !== "").map((line) => {
         const [key, ...rest] = line.split("=");
-        return { key, value: rest.length === 0 ? null : rest.join("=") };
+        const value = rest.length === 0 ? null : trimmed(rest.join("="));
+        return { key: trimmed(key), value };
       }),
   });
+  const check = async (): Promise<string | null> => {
+    const now = await readTopicSchemas(name);
+    const isSame = now.failure === null
+      ? `${now.sides}` === `${schemas.sides}`
+      : schemas.failure !== null || encode !== "text";
+    if (isSame) return null;
+    schemas.again();
+    return now.failure === null
+      ? "Nothing was sent, because the topic's schemas have changed. Check “Encode”, and produce the record again."
+      : "Nothing was sent, because the topic's schemas could not be read.";
+  };
   return (
     <Action
       title="Produce a record"
@@ -50,6 +77,8 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
         flags: { input: "ndjson", encode: encode === "text" ? "" : encode },
         input,
       }}
+      check={check}
+      controls={{ encode: "Encode", partition: "Partition" }}
       done={() => "Acknowledged."}
       onChanged={onChanged}
     >

@@ -1,15 +1,10 @@
 // Deletes a topic's oldest records, always with a preview first.
 
-import type { Call } from "../../core/platform/base/command_call.ts";
 import { Action, type Changes } from "../parts/action.tsx";
-import { Choice, Field, useFields } from "../parts/form.tsx";
-import { TIME_EXAMPLE, withZone } from "./message_search.tsx";
+import { Check, Choice, Field, useFields } from "../parts/form.tsx";
+import { TIME_EXAMPLE, withZone } from "../time.ts";
 
-interface Purged {
-  readonly topic: string;
-  readonly partition: number;
-  readonly beforeOffset: number;
-}
+const COMPACTED = "Also if the topic is compacted";
 
 const RANGES = [["time", "before a time"], ["offset", "before an offset"], [
   "all",
@@ -17,11 +12,12 @@ const RANGES = [["time", "before a time"], ["offset", "before an offset"], [
 ]] as const;
 
 export function PurgeTopic({ name, onChanged }: Changes & { name: string }) {
-  const [{ range, time, offset, partition }, bind] = useFields({
+  const [{ range, time, offset, partition, compacted }, bind] = useFields({
     range: "time",
     time: "",
     offset: "",
     partition: "",
+    compacted: "",
   });
   const flags = range === "all"
     ? { all: true }
@@ -30,14 +26,12 @@ export function PurgeTopic({ name, onChanged }: Changes & { name: string }) {
     <Action
       title="Purge records"
       button="Preview the purge"
-      confirm={{
-        button: "Delete these records for good",
-        callOf: (rows) => purgeOf(rows as Purged[]),
-      }}
+      confirm="Delete these records for good"
+      controls={{ compacted: COMPACTED, before: "Before", all: "all" }}
       call={{
         command: "topic purge",
         args: [partition ? `${name}:${partition}` : name],
-        flags,
+        flags: { ...flags, compacted: compacted !== "", yes: true },
       }}
       done={() => "Purged. This cannot be undone."}
       onChanged={onChanged}
@@ -66,20 +60,7 @@ export function PurgeTopic({ name, onChanged }: Changes & { name: string }) {
         pattern="[0-9]*"
         {...bind("partition")}
       />
+      <Check label={COMPACTED} {...bind("compacted")} />
     </Action>
   );
-}
-
-/** Uses the preview's offsets, so that records that have arrived since then are kept. */
-function purgeOf(rows: readonly Purged[]): Call {
-  const partitions = rows.map(({ topic, partition, beforeOffset }) => ({
-    topic,
-    partition,
-    offset: beforeOffset,
-  }));
-  return {
-    command: "topic purge",
-    flags: { "offset-json-file": "-", yes: true },
-    input: JSON.stringify({ partitions }),
-  };
 }

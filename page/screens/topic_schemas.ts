@@ -1,7 +1,7 @@
 // Finds out whether a topic's keys and values have a registered schema.
 
 import { failureOf } from "../parts/card.tsx";
-import { useCall } from "../use_call.ts";
+import { type Output, runToEnd, useCall } from "../use_call.ts";
 
 export type Side = "key" | "value";
 
@@ -15,11 +15,25 @@ export interface TopicSchemas {
   readonly failure: string | null;
 }
 
-export function useTopicSchemas(topic: string): TopicSchemas {
-  const subjects = useCall<{ subject: string }>(
-    { command: "schema list" },
-    "once",
-  );
+interface Subject {
+  readonly subject: string;
+}
+
+const LIST = { command: "schema list" };
+
+export function useTopicSchemas(
+  topic: string,
+): TopicSchemas & { again(): void } {
+  const subjects = useCall<Subject>(LIST, "once");
+  return { ...schemasIn(subjects, topic), again: subjects.again };
+}
+
+/** For a write: a schema may have been registered since the screen was opened. */
+export async function readTopicSchemas(topic: string): Promise<TopicSchemas> {
+  return schemasIn(await runToEnd<Subject>(LIST), topic);
+}
+
+function schemasIn(subjects: Output<Subject>, topic: string): TopicSchemas {
   return {
     sides: SIDES.filter((side) =>
       subjects.rows.some(({ subject }) => subject === `${topic}-${side}`)

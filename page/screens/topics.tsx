@@ -192,11 +192,7 @@ function Topic({ name, tab: wanted }: { name: string; tab?: string }) {
         <>
           <Configs key={revision} type="topic" name={name} />
           <ConfigureTopic name={name} onChanged={refresh} />
-          <AddPartitions
-            name={name}
-            count={partitions.length}
-            onChanged={refresh}
-          />
+          <AddPartitions name={name} onChanged={refresh} />
         </>
       )}
       {tab === "Produce" && (

@@ -109,6 +109,20 @@ export class Tab {
     }
   }
 
+  /** Repeats a write until a card shows its text: a live view starts at a moment that the page does not show. */
+  async repeatsUntil(
+    card: string,
+    hasText: string,
+    write: () => Promise<unknown>,
+  ): Promise<void> {
+    const found = this.card(card).getByRole("cell", { name: hasText }).first();
+    for (let left = 100; left > 0 && await found.count() === 0; left--) {
+      await write();
+      await found.waitFor({ timeout: 500 }).catch(() => {});
+    }
+    await found.waitFor();
+  }
+
   async picture(name: string): Promise<void> {
     if (this.pictures === "") return;
     await this.page.screenshot({

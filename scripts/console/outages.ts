@@ -8,7 +8,7 @@ import type { Tab } from "./browser.ts";
 
 /** Each screen, its main card, a text of that card, and its text for a user who may only read `orders`. */
 const SCREENS: readonly (readonly [string, string, string, string])[] = [
-  ["overview", "Health", "2 topics", "All that you may see"],
+  ["overview", "Health", "2 topics", "topics that you may see"],
   ["events", "Recent events", "broker-started", "hide any events"],
   ["topics", "All topics", "salaries", "hide any topics"],
   ["topics?name=salaries", "Partitions", "Offsets kept", "No permission"],
@@ -39,6 +39,7 @@ const OVERDUE_MS = 11_000;
 /** One broker with a console, which can be frozen and restarted. */
 export class LoneBroker {
   readonly #port = freePorts(2);
+  readonly address = `127.0.0.1:${this.#port}`;
   readonly url = `http://127.0.0.1:${this.#port + 1}/`;
   #running: RunningKq | null = null;
 
@@ -66,7 +67,7 @@ export class LoneBroker {
   /** Starts `kq console` for this broker. */
   startConsole(): RunningKq {
     return new RunningKq(
-      ["console", `--port=${freePorts()}`, "-b", `127.0.0.1:${this.#port}`],
+      ["console", `--port=${freePorts()}`, "-b", this.address],
       this.executable,
     );
   }
@@ -78,7 +79,7 @@ export class LoneBroker {
 
   async kq(line: string, stdin = ""): Promise<void> {
     const { exitCode, stderr } = await runCommand(
-      [...line.split(" "), "-b", `127.0.0.1:${this.#port}`],
+      [...line.split(" "), "-b", this.address],
       { stdin },
     );
     equal(exitCode, 0, stderr);
@@ -125,15 +126,12 @@ async function slow(tab: Tab, broker: LoneBroker): Promise<void> {
 }
 
 async function liveView(tab: Tab, broker: LoneBroker): Promise<void> {
-  // The view starts at the end offset, at a moment that the page does not show.
-  const seesNew = async (value: string): Promise<void> => {
-    const found = tab.card("Records").filter({ hasText: value });
-    for (let left = 100; left > 0 && await found.count() === 0; left--) {
-      await broker.kq("produce ticks", `${value}\n`);
-      await found.waitFor({ timeout: 500 }).catch(() => {});
-    }
-    await found.waitFor();
-  };
+  const seesNew = (value: string): Promise<void> =>
+    tab.repeatsUntil(
+      "Records",
+      value,
+      () => broker.kq("produce ticks", `${value}\n`),
+    );
   await broker.kq("topic create ticks");
   await tab.go("messages?topic=ticks&from=live");
   await seesNew("before");
@@ -151,7 +149,7 @@ async function liveView(tab: Tab, broker: LoneBroker): Promise<void> {
     "Records",
     "live, keeps",
     "before",
-    /records written after \d.* may be missing/,
+    /records written between \d.* may be missing/,
   );
   await tab.picture("live-resumed");
 }

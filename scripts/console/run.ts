@@ -1,6 +1,6 @@
 // The console in a real browser: see scripts/console/run.
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { equal, ok } from "node:assert/strict";
 import {
   PASSWORDS,
   startSecuredConsole,
@@ -10,6 +10,7 @@ import { denied, LoneBroker, OUTAGE_STEPS } from "./outages.ts";
 import { STEPS } from "./screens.ts";
 import { SEARCH_STEPS } from "./searches.ts";
 import { Shop } from "./shop.ts";
+import { step } from "./step.ts";
 
 const CODE_BYTES_MAX = 80_000;
 
@@ -29,23 +30,6 @@ async function token(tab: Tab, broker: LoneBroker): Promise<void> {
   } finally {
     await running.stop();
   }
-}
-
-async function step(
-  name: string,
-  tab: Tab,
-  run: () => Promise<void>,
-): Promise<void> {
-  const startMs = performance.now();
-  try {
-    await run();
-    deepEqual(tab.faults, []);
-    equal(await tab.page.locator("b").count(), 0, "A name has become markup");
-  } catch (error) {
-    console.error(await tab.page.innerText("body"), tab.faults);
-    throw error;
-  }
-  console.log(`ok ${name} (${Math.round(performance.now() - startMs)} ms)`);
 }
 
 async function logins(tab: Tab, url: string): Promise<void> {

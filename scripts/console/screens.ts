@@ -14,7 +14,7 @@ async function twin(tab: Tab, shop: Shop, card: string): Promise<string> {
 
 async function overview(tab: Tab, shop: Shop) {
   await tab.page.goto(shop.url);
-  await tab.sees("Health", "3 of 3 brokers up");
+  await tab.sees("Health", "3 of 3 brokers reached");
   await tab.sees("Highest lag", "billing");
   const { clusterId } = JSON.parse(await shop.kq("cluster info -o json"));
   const banner = tab.page.getByRole("banner").filter({ hasText: clusterId });
@@ -180,7 +180,7 @@ async function groups(tab: Tab, shop: Shop) {
   await tab.sees(
     "Reset offsets",
     "the group is active",
-    "or make them join again",
+    "or use “Make its members join again”",
   );
   await tab.sees("Offsets and members", /The group|Consumer/, "Fetch position");
   await tab.sees("Lag, for up to 24 hours", "Lag in records");
@@ -321,9 +321,10 @@ async function access(tab: Tab, shop: Shop) {
 async function accessActions(tab: Tab) {
   await tab.submit("Create user", { "User name": "carol" });
   await tab.sees(
-    "Change a user",
+    "New passwords",
     /password of carol is shown only once: [\w-]{32}/,
   );
+  await tab.submit("I have saved it");
   await tab.sees("Users", "carolSCRAM");
   await tab.submit("Add ACL", { Principal: "carol", "Resource name": "ord*" });
   await tab.sees("Add or remove an ACL", "can never match");
@@ -342,7 +343,8 @@ async function accessActions(tab: Tab) {
 async function groupActions(tab: Tab, shop: Shop) {
   await shop.kq("offset seek old orders:0 0 --execute");
   await tab.follow("Groups", "old");
-  await tab.submit("Delete", { "Type the group's name": "old" });
+  await tab.submit("Preview the deletion", { "Type the group's name": "old" });
+  await tab.submit("Delete the group");
   await tab.sees("Delete the group", "Deleted old");
   await tab.submit("Undo");
   await tab.sees("Delete the group", "undone");
@@ -392,7 +394,7 @@ async function topicActions(tab: Tab, shop: Shop) {
   await tab.sees("Create a topic", "Created drafts");
   await tab.follow("drafts", "Settings");
   await tab.submit("Preview the increase", { "Increase partitions to": "2" });
-  await tab.sees("Add partitions", "partitions12");
+  await tab.sees("Add partitions", "partitions of drafts from 1 to 2");
   await tab.submit("Preview the change", {
     Setting: "retention.ms",
     "New value": "86400000",
@@ -416,7 +418,10 @@ async function topicActions(tab: Tab, shop: Shop) {
   );
   await twin(tab, shop, "Produce a record");
   await tab.follow("Purge or delete");
-  await tab.submit("Delete", { "Type the topic's name": "drafts" });
+  await tab.submit("Preview the deletion", {
+    "Type the topic's name": "drafts",
+  });
+  await tab.submit("Delete the topic");
   await tab.sees("Delete the topic", "Deleted drafts");
   await tab.follow("Topics");
   await tab.submit("Undelete drafts");

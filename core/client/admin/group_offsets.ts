@@ -19,6 +19,7 @@ import {
 import {
   type CommitResult,
   type CommittedOffset,
+  type Committer,
   type GroupOffsetsQuery,
   type OffsetToCommit,
   sendOffsetCommit,
@@ -77,14 +78,25 @@ function failedAsOne(
  * @returns One result per offset; if the group has members, all have the error
  * `UNKNOWN_MEMBER_ID`.
  */
-export async function alterGroupOffsets(
+export function alterGroupOffsets(
   cluster: Cluster,
   group: string,
   offsets: readonly OffsetToCommit[],
   options: Timed & { readonly isRoutine?: boolean },
 ): Promise<CommitResult[]> {
-  if (offsets.length === 0) return [];
   const committer = { group, generationId: -1, memberId: "", instanceId: null };
+  return commitOffsetsAs(cluster, committer, offsets, options);
+}
+
+/** Commits offsets, and follows a group coordinator that moves. */
+export async function commitOffsetsAs(
+  cluster: Cluster,
+  committer: Committer,
+  offsets: readonly OffsetToCommit[],
+  options: Timed & { readonly isRoutine?: boolean },
+): Promise<CommitResult[]> {
+  if (offsets.length === 0) return [];
+  const { group } = committer;
   const [{ error, value }] = await askCoordinators(cluster, [group], {
     deadlineMs: options.deadlineMs,
     ask: async (nodeId) => {

@@ -36,6 +36,16 @@ export function commandLine(call: Call): string {
   return `${pipe}kq ${call.command} ${quotedWords(wordsOf(call))}`.trimEnd();
 }
 
+/** The flags that a message names, without those of the whole commands in it. */
+export function flagsIn(message: string): string[] {
+  const prose = message.replace(/^kq [a-z ]+: /, "")
+    .replaceAll(/\bkq [a-z][^;)]*/g, "");
+  return Array.from(
+    prose.matchAll(/(?<![\w-])--([a-z][a-z-]*)/g),
+    ([, name]) => name,
+  );
+}
+
 /** Several words for a shell, with spaces between them. */
 export function quotedWords(
   words: readonly string[],

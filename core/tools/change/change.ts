@@ -1,7 +1,7 @@
 // The steps that changes to a cluster share. A command reads the state, validates its plan and
 // shows the cost, in a dry run too. `runChange` does the rest, in this order:
 //
-//   1. reads the undo, and warns of what it cannot restore
+//   1. compares the state with --expect, reads the undo, and warns of what it cannot restore
 //   2. applies the rule for harm (`cli/harm.ts`), and asks for confirmation
 //   3. writes --undo-file
 //   4. applies the plan
@@ -36,6 +36,7 @@ import { Effects } from "./effects.ts";
 import { checkUndoPath, writeUndoFile } from "./undo_file.ts";
 import { resolvePath } from "../../platform/host/paths.ts";
 import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
+import { nameOfState, type State } from "../cli/preview.ts";
 
 /** The flag of every command that has an undo. */
 export const undoFlags = {
@@ -54,6 +55,10 @@ export interface ChangeFlags extends ConnectionFlags, HarmFlags {
 export interface Change<T> {
   /** Reads the state that the plan replaces. */
   readonly undo: () => Undo | Promise<Undo>;
+  /** For a command with `previewFlags`: what the plan replaces. */
+  readonly state?: () => State | Promise<State>;
+  /** The facts of the state that its undo finds directly after the change. */
+  readonly factsAfter?: (result: T) => unknown;
   /** True if it takes several writes, so that a failure can leave a part in effect. */
   readonly isCompound?: boolean;
   /** What it may do besides what the user named. */
@@ -76,6 +81,9 @@ export async function runChange<T>(
 ): Promise<T> {
   const { "dry-run": isDryRun, "undo-file": path } = flags;
   if (path !== undefined) checkUndoPath(context, path);
+  if (change.state !== undefined) {
+    context.preview?.check(await change.state(), isDryRun, change.harms?.found);
+  }
   const expectsUndo = path !== undefined || isDryRun ||
     context.process.stderrIsTerminal || context.onUndo !== undefined;
   // In a script, Kafka's scripts print only what the originals print.
@@ -120,12 +128,14 @@ export async function runChange<T>(
   };
   let isRunning = true;
   let hasFailed = true;
+  let factsAfter: unknown;
   context.abandoned?.then(() => {
     if (isRunning) reportFailure(context.note);
   });
   try {
     const result = await change.run(false, effects);
     hasFailed = effects.hasFailure;
+    if (context.onUndo) factsAfter = change.factsAfter?.(result);
     return result;
   } catch (error) {
     throw error instanceof RejectedPlanError && effects.touched.size > 0
@@ -139,13 +149,21 @@ export async function runChange<T>(
       if (effects.isTracked && effects.touched.size === 0) await clearFile?.();
     } else if (undo !== null && showsUndo) {
       showUndo(context, context.noteAtEnd, {
-        undo,
+        undo: expecting(undo, factsAfter),
         connection,
         flags,
         hasFailed,
       });
     }
   }
+}
+
+/** Ties an undo to the state that its change has left. A later step would find another state. */
+function expecting(undo: Undo, facts: unknown): Undo {
+  if (facts === undefined || undo.steps.length !== 1) return undo;
+  const [step] = undo.steps;
+  const flags = { ...step.flags, expect: nameOfState(facts) };
+  return { ...undo, steps: [{ ...step, flags }] };
 }
 
 type Note = (line: string) => void;
@@ -190,7 +208,7 @@ async function readUndo(
   context: CommandContext,
   admin: Admin,
   flags: ChangeFlags,
-  change: Change<unknown>,
+  change: Pick<Change<unknown>, "undo" | "isCompound">,
   { expectsUndo, showsUndo }: {
     readonly expectsUndo: boolean;
     readonly showsUndo: boolean;

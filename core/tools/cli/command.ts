@@ -9,6 +9,7 @@ import type { Output } from "./output.ts";
 import type { Call } from "../../platform/base/command_call.ts";
 import type { Permissions } from "./permissions.ts";
 import type { NotChecked } from "./check_result.ts";
+import type { PreviewRecorder } from "./preview.ts";
 
 /** The context that a command receives besides its flags. */
 export interface CommandContext {
@@ -61,6 +62,8 @@ export interface CommandContext {
   confirm(question: string): Promise<boolean>;
   /** Receives the commands that reverse a change, which are then not printed. */
   readonly onUndo?: (steps: readonly Call[]) => void;
+  /** Set for a command with `previewFlags`, if one of them is given or the console runs it. */
+  readonly preview?: PreviewRecorder;
 }
 
 /** Whether the web console runs the command. Its user has no flags and no Ctrl-C. */

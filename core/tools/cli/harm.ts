@@ -62,6 +62,7 @@ export async function confirmHarms(
   if (found.length === 0 || flags.force || flags[flag]) return;
   const effect = `may ${[...new Set(found)].join(", and ")}`;
   if (flags["dry-run"]) {
+    context.preview?.noteHarms(found, flag);
     return context.note(`note: this change needs --${flag}: it ${effect}`);
   }
   if (context.process.stdinIsTerminal) {

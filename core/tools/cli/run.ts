@@ -35,12 +35,15 @@ import { eraseStatusLine } from "./status_line.ts";
 import { controlsOf } from "./formats/terminal_escapes.ts";
 import { escapeMatches } from "../../platform/base/escapes.ts";
 import { notCheckedLine } from "./check_result.ts";
+import type { PreviewRecorder } from "./preview.ts";
 
 export interface World {
   readonly host: Host;
   readonly process: Process;
   readonly table: CommandTable;
   readonly onUndo?: CommandContext["onUndo"];
+  /** Receives the recorder of a command that has `previewFlags`, before it runs. */
+  readonly onPreview?: (recorder: PreviewRecorder) => void;
   readonly scriptPath?: string;
   /** True if the caller reports the error that ends the command. */
   readonly throwsErrors?: boolean;
@@ -255,10 +258,14 @@ async function runCommand(
   },
 ): Promise<number> {
   const { host, process, table, onUndo } = world;
+  const preview = parsed && "preview-file" in command.flags
+    ? await previewRecorder(parsed.flags, world)
+    : undefined;
   let hasNotedDryRun = false;
   const note = (line: string): void => {
     hasNotedDryRun ||= line.startsWith(DRY_RUN);
     changes?.noteLine(line);
+    preview?.noteLine(line);
     printError(process, line);
   };
   const out = new Output(process, {
@@ -334,6 +341,7 @@ async function runCommand(
       process.env("KQ_ALLOW_HIDDEN") === "1" || entry.name.endsWith(".sh"),
     confirm: (question) => confirm(process, question),
     onUndo,
+    preview,
     scriptPath: world.scriptPath,
   };
   try {
@@ -341,6 +349,10 @@ async function runCommand(
       ExitCode.DONE;
     if (flags["dry-run"] && !hasNotedDryRun && !entry.name.endsWith(".sh")) {
       note(`${DRY_RUN} nothing was changed`);
+    }
+    if (typeof flags["preview-file"] === "string") {
+      const { writePreview } = await import("./preview_file.ts");
+      writePreview(context, flags["preview-file"]);
     }
     const hasGaps = isIncomplete && !flags["allow-partial"] ||
       lacksRequiredChecks();
@@ -355,6 +367,19 @@ async function runCommand(
   } finally {
     await out.finish().finally(() => lastNotes.forEach(note));
   }
+}
+
+async function previewRecorder(
+  flags: { readonly [name: string]: unknown },
+  { onPreview }: World,
+): Promise<PreviewRecorder | undefined> {
+  if ((flags.expect ?? flags["preview-file"] ?? onPreview) === undefined) {
+    return undefined;
+  }
+  const { PreviewRecorder } = await import("./preview.ts");
+  const recorder = new PreviewRecorder(flags.expect as string | undefined);
+  onPreview?.(recorder);
+  return recorder;
 }
 
 function asksForHelp(argv: readonly string[]): boolean {

@@ -100,6 +100,13 @@ async function noteCosts(
 ): Promise<void> {
   const { note } = context;
   const readers = await readersOf(context, admin);
+  // Compaction and retention may delete the same records of a topic.
+  for (const own of Map.groupBy(costs, ({ topic }) => topic).values()) {
+    const counts = own.map(({ ranges }) =>
+      ranges.length === 0 ? NaN : countOf(ranges)
+    );
+    context.preview?.count("deletedRecords", Math.max(...counts));
+  }
   costs.sort((a, b) => countOf(b.ranges) - countOf(a.ranges));
   for (const { topic, text, ranges } of costs.slice(0, LINES_MAX)) {
     note(

@@ -14,13 +14,15 @@ import {
   type Process,
 } from "../../platform/host/host.ts";
 import { inputLines } from "../../platform/host/input_lines.ts";
-import type { Call } from "../../platform/base/command_call.ts";
+import { type Call, flagsIn } from "../../platform/base/command_call.ts";
 import type { CallEvent } from "../../broker/features/console/call.ts";
 import {
   type Job,
   type Order,
   TOKEN_PATH,
 } from "../../broker/features/console/runner_orders.ts";
+import type { PreviewRecorder } from "../cli/preview.ts";
+import { namedFlags } from "./named_flags.ts";
 
 /** The most output that the broker handles in one turn. */
 const PIECE_BYTES = 64 * KIB;
@@ -40,13 +42,21 @@ export async function runJobs(
     const own = new JobProcess(tell, job.input);
     jobs.set(id, own);
     let undo: readonly Call[] | undefined;
+    let recorder: PreviewRecorder | undefined;
     const exitCode = await run(job.words, {
       host: hostOf(host, job),
       process: own,
       table,
       onUndo: (steps) => undo = steps,
+      onPreview: (given) => recorder = given,
     });
-    tell({ exitCode, undo });
+    tell({
+      exitCode,
+      undo,
+      preview: recorder?.preview,
+      ...recorder?.isOutdated && { isOutdated: true },
+      namedFlags: await namedFlags(table, job.words, own.flagNames),
+    });
     jobs.delete(id);
   };
   for await (const line of inputLines(process)) {
@@ -93,6 +103,8 @@ class JobProcess implements Process {
   readonly #decoder = new TextDecoder();
   readonly #stopped = Promise.withResolvers<void>();
   #hasReader = true;
+  /** The words on standard error that look like a flag of this command. */
+  readonly flagNames = new Set<string>();
   /** Releases the next piece of output. */
   more = () => {};
 
@@ -134,7 +146,9 @@ class JobProcess implements Process {
   }
 
   writeStderr(bytes: Uint8Array): void {
-    this.tell({ err: decodeUtf8Lossy(bytes) });
+    const err = decodeUtf8Lossy(bytes);
+    for (const name of flagsIn(err)) this.flagNames.add(name);
+    this.tell({ err });
   }
 
   onParentEnded(run: () => void): void {

@@ -98,9 +98,18 @@ export async function describeImpact(
       : readers.isComplete
       ? "no group reads it"
       : "no visible group reads it";
-    const behind = groupsBehind(readers, topic, ranges).map((
-      { group, count },
-    ) => `${group} has not read ${count} of them`);
+    const unread = groupsBehind(readers, topic, ranges);
+    context.preview?.count("deletedRecords", count);
+    context.preview?.count(
+      "unreadRecords",
+      unread.reduce(
+        (most, each) => Math.max(most, each.count),
+        readers.isComplete ? 0 : NaN,
+      ),
+    );
+    const behind = unread.map(({ group, count }) =>
+      `${group} has not read ${count} of them`
+    );
     return `${topic} (${records}; ${reading})` +
       (behind.length === 0 ? "" : `; ${nameList(behind)}`);
   });

@@ -46,6 +46,7 @@ import { blockedLine, type BlockedVoter } from "./voter_views.ts";
 import { type NotChecked, notChecked } from "../cli/check_result.ts";
 import { SAFE_REPLICATION_FACTOR } from "../../platform/config/broker/replication_defaults.ts";
 import { nameList } from "../cli/item_errors.ts";
+import { majorityOf } from "../../replication/metadata/quorum_voters.ts";
 
 export interface ClusterHealth {
   /** True if ACLs hide topics from this user. */
@@ -59,6 +60,12 @@ export interface ClusterHealth {
   readonly partitions: readonly DescribedPartition[];
   /** The brokers that report their own state to this user. */
   readonly reportingBrokers: readonly number[];
+  /** The brokers that have responded to this client. */
+  readonly reachedBrokers: readonly number[];
+  /** Online brokers, and offline ones that host replicas or are voters. */
+  readonly brokerCount: number;
+  /** Whether the metadata can change, and each partition has a leader that accepts `acks=all`. */
+  readonly isAvailable: boolean;
   /** Brokers that host replicas and are offline. */
   readonly missingBrokers: readonly number[];
   /** Maintenance is deliberate, so it is not a problem. */
@@ -196,7 +203,24 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const withheld = withheldChecks(reports);
   const isVoterStateUnknown = views.isUnreported && voters.length > 1 &&
     reports.some(({ mbeans }) => mbeans.length > 0);
+  const hasQuorum = !isQuorumDown && !data.lacksCoordinator &&
+    (voters.length === 0 ||
+      voters.filter(({ isOnline }) => isOnline).length >=
+        majorityOf(voters.length));
+  // Without a controller, the metadata still lists dead brokers as leaders and in ISRs.
+  const responding = liveBrokers.difference(new Set(failedBrokers));
+  const acceptsWrites = (
+    { topic, leader, replicas, isr }: DescribedPartition,
+  ): boolean =>
+    responding.has(leader) &&
+    isr.filter((id) => responding.has(id)).length >=
+      Math.min(facts.minInSync.get(topic) ?? 1, replicas.length);
   return {
+    reachedBrokers: reports.filter(({ error }) => !isNetworkFailure(error))
+      .map(({ id }) => id),
+    brokerCount: liveBrokers.union(missing).union(probed.fenced).size,
+    isAvailable: hasQuorum && responding.has(facts.controllerId) &&
+      troubled.underMinIsr.length === 0 && partitions.every(acceptsWrites),
     notChecked: [
       ...withheld,
       ...isVoterStateUnknown

@@ -60,6 +60,8 @@ export interface RunningBrokers {
   readonly cutOff: ReadonlySet<number>;
   /** Their ports accept connections, but requests time out. */
   readonly unresponsive: ReadonlySet<number>;
+  /** The absent nodes that are registered as brokers, whether or not they are running. */
+  readonly fenced: ReadonlySet<number>;
 }
 
 /**
@@ -98,13 +100,16 @@ export async function probeBrokers(
       if (found.clusterId === clusterId) cutOff.add(broker.id);
     } else if (isOpen && isTimeout(found)) unresponsive.add(broker.id);
   };
+  const fenced = fencedAmong(admin, absentIds, timeoutMs);
   await Promise.all([
     ...reports.map(probeRegistered),
-    fencedAmong(admin, absentIds, timeoutMs).then((fenced) =>
-      Promise.all(fenced.map(probeFenced))
-    ),
+    fenced.then((brokers) => Promise.all(brokers.map(probeFenced))),
   ]);
-  return { cutOff, unresponsive };
+  return {
+    cutOff,
+    unresponsive,
+    fenced: new Set((await fenced).map(({ id }) => id)),
+  };
 }
 
 async function fencedAmong(

@@ -26,6 +26,7 @@ import { deniedGroups, deniedTopics } from "../access/permissions.ts";
 import { type ChangeFlags, runChange, undoFlags } from "../change/change.ts";
 import { offsetsOfGroup, offsetUndo, scopesOfOffsets } from "./offset_undo.ts";
 import { type Effects, errorsOf } from "../change/effects.ts";
+import { offsetFacts, previewOffsets } from "./offset_preview.ts";
 
 /** Prints the time for which offsets are looked up, in case it was mistyped. */
 export function noteMoment(
@@ -81,6 +82,7 @@ interface OffsetFlags extends ChangeFlags {
 /**
  * Prints the plan and, with `--execute`, executes it.
  *
+ * @param request How the user has named the new offsets, if `pinOffsets` can replace them.
  * @returns The exit code.
  */
 export async function changeOffsets(
@@ -88,6 +90,7 @@ export async function changeOffsets(
   admin: Admin,
   changes: readonly OffsetChange[],
   flags: OffsetFlags,
+  request?: unknown,
 ): Promise<number> {
   if (flags.execute && flags["dry-run"]) {
     throw new UsageError("--execute and --dry-run are mutually exclusive");
@@ -103,7 +106,15 @@ export async function changeOffsets(
     : await validate(context, admin, changes, flags);
   const valid = plan.changes.filter(({ error }) => error === null);
   const executes = flags.execute && plan.isAllowed;
+  previewOffsets(context, valid);
   return await runChange(context, admin, { ...flags, "dry-run": !executes }, {
+    state: () => ({
+      subject: offsetsOfGroup(
+        nameList([...new Set(changes.map(({ group }) => group))]),
+      ),
+      facts: offsetFacts(changes, "old", request),
+    }),
+    factsAfter: () => offsetFacts(valid, "new"),
     // A command that changes more than offsets has no undo, and lacks the flag.
     undo: () =>
       offsetUndo(

@@ -19,6 +19,8 @@ interface Allowed {
   readonly changes?: readonly string[];
 }
 
+const DELETION = { switches: ["dry-run", "yes"], values: ["expect"] };
+
 const ACL_CHANGE = {
   switches: ["cluster", "prefix", "deny"],
   values: ["topic", "group", "transactional-id"],
@@ -29,7 +31,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   string,
   Allowed
 >([
-  ["cluster health", {}],
+  ["cluster health", { switches: ["groups"] }],
   ["cluster info", {}],
   ["cluster events", {
     values: ["since", "until", "topic", "group", "client", "kind"],
@@ -48,18 +50,18 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   }],
   ["topic alter", {
     switches: ["dry-run", "yes"],
-    values: ["partitions", "config", "delete-config"],
+    values: ["partitions", "config", "delete-config", "expect"],
     changes: ["TOPIC"],
   }],
-  ["topic delete", { switches: ["yes"], changes: ["TOPIC"] }],
+  ["topic delete", { ...DELETION, changes: ["TOPIC"] }],
   ["topic undelete", {
     switches: ["if-deleted"],
     values: ["id", "as"],
     changes: ["TOPIC"],
   }],
   ["topic purge", {
-    switches: ["all", "yes", "dry-run"],
-    values: ["before"],
+    switches: ["all", "compacted", "yes", "dry-run"],
+    values: ["before", "expect"],
     inputBy: "offset-json-file",
     readsBy: "dry-run",
   }],
@@ -67,11 +69,12 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   ["config get", { switches: ["all"] }],
   ["config set", {
     switches: ["dry-run", "yes"],
-    values: ["unset"],
+    values: ["unset", "expect"],
     changes: ["topic", "TOPIC", "SETTING"],
   }],
   ["config unset", {
     switches: ["dry-run", "yes"],
+    values: ["expect"],
     changes: ["topic", "TOPIC", "KEY"],
   }],
   ["consume", {
@@ -90,27 +93,33 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
       "to-earliest",
       "to-latest",
       "live",
+      "dry-run",
       "execute",
       "force",
     ],
-    values: ["topic", "to-offset", "to-datetime", "shift-by"],
+    values: ["topic", "to-offset", "to-datetime", "shift-by", "expect"],
     writesBy: "execute",
   }],
   ["offset import", {
-    switches: ["exact", "share", "live", "skip-missing", "execute"],
+    switches: ["exact", "share", "live", "skip-missing", "dry-run", "execute"],
+    values: ["expect"],
     changes: ["-", "GROUP"],
   }],
   ["offset delete", {
-    switches: ["if-exists", "yes"],
-    values: ["topic"],
+    switches: ["if-exists", "dry-run", "yes"],
+    values: ["topic", "expect"],
     changes: ["GROUP"],
   }],
   ["queue redrive", {
     switches: ["dry-run", "untracked", "yes"],
-    values: ["group", "offset", "to"],
+    values: ["group", "offset", "to", "progress-group", "expect"],
     readsBy: "dry-run",
   }],
-  ["group delete", { switches: ["yes"], changes: ["GROUP"] }],
+  ["group delete", {
+    ...DELETION,
+    switches: [...DELETION.switches, "if-exists"],
+    changes: ["GROUP"],
+  }],
   ["schema list", {}],
   ["schema register", { values: ["type"], changes: ["SUBJECT", "-"] }],
   ["user list", {}],
@@ -119,7 +128,11 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   ["user delete", { switches: ["yes"], changes: ["USER"] }],
   ["acl list", {}],
   ["acl add", ACL_CHANGE],
-  ["acl remove", { ...ACL_CHANGE, switches: [...ACL_CHANGE.switches, "yes"] }],
+  ["acl remove", {
+    ...ACL_CHANGE,
+    switches: [...ACL_CHANGE.switches, ...DELETION.switches, "force"],
+    values: [...ACL_CHANGE.values, ...DELETION.values],
+  }],
   ["acl check", {
     switches: ["cluster"],
     values: ["topic", "group", "transactional-id", "host"],

@@ -3,6 +3,7 @@
 // ran.
 
 import type { Call, CallFlags } from "../../../platform/base/command_call.ts";
+import type { Preview } from "../../../platform/base/preview.ts";
 
 /** A line of the response: some standard output, some standard error, or the end. */
 export type CallEvent =
@@ -12,6 +13,12 @@ export type CallEvent =
     readonly exitCode: number;
     /** The calls that reverse a change. */
     readonly undo?: readonly Call[];
+    /** What a dry run has found. */
+    readonly preview?: Preview;
+    /** Set if nothing was changed, because the state is not the one that `expect` names. */
+    readonly isOutdated?: true;
+    /** The command's flags that its messages name, each with the placeholder of its value. */
+    readonly namedFlags?: CallFlags;
     /** Set if the command was killed, so that its own result is unknown. */
     readonly isLost?: true;
   };
@@ -32,4 +39,14 @@ export interface Visit {
   readonly mayWrite: boolean;
   /** What a command needs in a shell to reach the same cluster. */
   readonly flags: CallFlags;
+  /** The `--schema-registry` of `kq console`, without a password. */
+  readonly registryUrl?: string;
 }
+
+/** The commands that get `--schema-registry`. */
+export const USES_SCHEMAS: readonly string[] = [
+  "consume",
+  "produce",
+  "schema list",
+  "schema register",
+];

@@ -116,7 +116,7 @@ export class ConsoleRoutes {
     request: HttpRequest,
     needsLogin: boolean,
   ): Promise<HttpReply> {
-    const { users, brokerId, mayWrite } = this.#options;
+    const { users, brokerId, mayWrite, connection } = this.#options;
     if (request.method === "POST") {
       return jsonReply(200, { authorization: await users.logIn(request) });
     }
@@ -132,6 +132,7 @@ export class ConsoleRoutes {
         brokerId,
         mayWrite,
         flags: visitor.flags,
+        registryUrl: connection?.registryUrl?.replaceAll(/\/\/[^/]*@/g, "//"),
       },
     };
     return jsonReply(200, info);
@@ -144,7 +145,11 @@ export class ConsoleRoutes {
     if (call.writes && !this.#options.mayWrite) {
       throw new HttpStatusError(
         403,
-        "This console only reads: http.console=write (kq console --write) lets it change things.",
+        `This console only reads: ${
+          this.#options.brokerId === null
+            ? "kq console --write"
+            : "http.console=write"
+        } lets it change things.`,
       );
     }
     if (call.writes && request.headers.get("x-kq") !== "1") {

@@ -17,6 +17,8 @@ export type BrokerRow = Traffic & {
   readonly rack: string | null;
   /** An offline broker is `away` if it has replicas, and `gone` if it is only registered. */
   readonly state: "controller" | "up" | "away" | "gone";
+  /** False also for a registered broker that does not respond. Without a quorum, such a broker keeps its `state`. */
+  readonly isResponding: boolean;
   readonly isDrained: boolean;
   readonly isRemoved: boolean;
   readonly isInMaintenance: boolean;

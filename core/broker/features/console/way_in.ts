@@ -11,6 +11,7 @@ import {
 } from "../../../platform/base/command_call.ts";
 import { type HttpUser, takesTokens } from "../../auth/http_users.ts";
 import { type Job, TOKEN_PATH } from "./runner_orders.ts";
+import { USES_SCHEMAS } from "./call.ts";
 
 /** A broker listener, as a client uses it. */
 export interface WayIn {
@@ -60,8 +61,6 @@ export function jobOf(call: Call, way: WayIn, user: HttpUser | null): Job {
     token: user && takesTokens(user.way) ? user.secret.reveal() : undefined,
   };
 }
-
-const USES_SCHEMAS = ["consume", "produce", "schema list", "schema register"];
 
 /**
  * @param settings The client's configuration, as `KEY=VALUE` each.
