@@ -92,7 +92,7 @@ for (const [name, file, format, peer] of LOADS) {
       { figure: `${name}, CPU s`, kq: kq.cpuS, kafka: theirs.cpuS },
     );
   }
-  await bench.run("$KQ topic purge loaded --yes");
+  await bench.run("$KQ topic purge loaded --all --yes");
 }
 printTable(beside, "jq/Miller");
 console.log();
@@ -107,7 +107,7 @@ if (SELECTED.test("memory")) {
       "loaded",
       count,
     );
-    await bench.run("$KQ topic purge loaded --yes");
+    await bench.run("$KQ topic purge loaded --all --yes");
     return Number(await Deno.readTextFile(`${bench.work}/peak`)) / 1024;
   };
   await bench.run([

@@ -137,7 +137,7 @@ async function prepare(address: string): Promise<void> {
         name === "cached" ? [["write.caching", "true"]] : [],
       ),
     })));
-    await admin.listGroupOffsets([{ group: "g" }]);
+    await admin.listGroupOffsets([{ group: "g", partitions: null }]);
     await admin.describeTransactions(["none"]);
   } finally {
     admin.close();

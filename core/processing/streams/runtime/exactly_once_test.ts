@@ -75,7 +75,7 @@ Deno.test("transactions last longer during a backlog, unless the interval is set
       return times.leftMs(0);
     });
   };
-  deepStrictEqual(intervalsMs({}), [50, 1000, 50]);
+  deepStrictEqual(intervalsMs({}), [50, 2000, 50]);
   deepStrictEqual(intervalsMs({ "commit.interval.ms": "70" }), [70, 70, 70]);
 });
 
