@@ -45,7 +45,7 @@ const byUser = `${jq} -r '"\\(.user)|\\(tojson)"'`;
 const LOADS: readonly [name: string, file: string, format: string, peer?: string][] = [
   ["JSON Lines", "in.jsonl", "jsonl", `${byUser} $WORK/in.jsonl`],
   ["JSON Lines with gzip", "in.jsonl.gz", "jsonl", `zcat $WORK/in.jsonl.gz | ${byUser}`],
-  ["CSV", "in.csv", "csv", `${miller} --icsv --ojsonl put -q 'print $user."|".json_encode($*)' $WORK/in.csv`],
+  ["CSV", "in.csv", "csv", `${miller} --icsv --ojsonl put -q 'print $user."|".json_stringify($*)' $WORK/in.csv`],
   ["Parquet", "in.parquet", "parquet"],
 ];
 
