@@ -396,6 +396,24 @@ test("a match in tiered storage is refused, and a newer one never gets there", a
   deepEqual(world.secretFiles(), []);
 });
 
+test("no replica erases a match that reaches tiered storage during the question", async (world) => {
+  await world.kq(
+    "topic create t -c remote.storage.enable=true -c segment.bytes=200",
+  );
+  await world.kq("produce t -k :", THREE);
+  const { exitCode, stderr } = await confirmAfter(
+    world,
+    "topic erase t --key ada",
+    async () => {
+      await world.kq("produce t -k :", `new:${"n".repeat(100)}\n`);
+      await world.sleep(3000);
+    },
+  );
+  match(stderr, /nothing was erased: .* offset 1 is in tiered storage/);
+  equal(exitCode, 3);
+  for (const id of [1, 2]) equal(world.stored(id, "t").length, 4);
+});
+
 test("it names the other copies, and their commands remove them", async (world) => {
   await world.kq("topic create t");
   await world.kq("produce t -k :", THREE);

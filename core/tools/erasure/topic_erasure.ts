@@ -138,7 +138,9 @@ export class TopicErasure {
    * @returns The ids of the brokers with a replica.
    */
   async erase(): Promise<number[]> {
-    const layout = await this.#requireInSync();
+    // Tiered storage may have got a record since the search. Followers do not know, and would erase it.
+    await this.#askAll("check", this.#wanted);
+    const layout = await this.#describe();
     try {
       for (const search of this.searches) await this.#appendTombstones(search);
       const spans = await spansOf(this.#admin, layout);
