@@ -140,6 +140,14 @@ test("a purge and a reset leave out the records that arrive after their previews
   equal(await cluster.kq("consume t --until-end"), "x\n".repeat(3));
 });
 
+test("a reset does not move to an offset that was deleted after its preview", async (cluster) => {
+  const line = "offset reset g --topic t --to-earliest";
+  const preview = await previewOf(cluster, line);
+  await cluster.kq("topic purge t --before 3 --yes");
+  await expectOutdated(cluster, `${line} --execute`, preview);
+  equal(await cluster.kq("offset export g"), "t,0,5\n");
+});
+
 test("a preview lists its harm, and does not accept a later one", async (cluster) => {
   const line = "config set topic t retention.ms=1m";
   const harmless = await previewOf(cluster, line);

@@ -117,12 +117,19 @@ export class PreviewRecorder {
    * Call it once, before `check`.
    *
    * @param resolved Offsets that depend on when the command runs.
+   * @param isValid Whether the change can still use the dry run's offset at this index.
    * @returns With `--expect`, the offsets that the dry run has resolved in their place.
    */
-  pin(resolved: readonly number[]): readonly number[] {
+  pin(
+    resolved: readonly number[],
+    isValid: (offset: number, index: number) => boolean = () => true,
+  ): readonly number[] {
     const earlier = this.#expected?.split(".").slice(1).map(Number);
-    // With another number of offsets, `check` fails.
-    this.#offsets = earlier?.length === resolved.length ? earlier : resolved;
+    // With other offsets, `check` fails.
+    this.#offsets =
+      earlier?.length === resolved.length && earlier.every(isValid)
+        ? earlier
+        : resolved;
     return this.#offsets;
   }
 

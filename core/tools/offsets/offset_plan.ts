@@ -51,6 +51,8 @@ export interface OffsetChange extends TopicPartition {
   readonly newMetadata?: string;
   /** The unread offsets that the group skips because the target is negative or beyond the end. */
   readonly skippedCount?: number;
+  /** The partition's start and end offsets, if the plan has read them. */
+  readonly range?: { readonly start: number; readonly end: number };
   readonly error: Error | null;
 }
 
@@ -145,6 +147,7 @@ export async function planOffsets(
       wanted,
       new: offset,
       ...skippedCount > 0 && { skippedCount },
+      range: { start: limits.start, end: limits.end },
       error: null,
     };
   });

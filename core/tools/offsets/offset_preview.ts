@@ -27,7 +27,11 @@ export function pinOffsets(
   const resolved = changes.map((change) =>
     typeof change.new === "number" ? change.new : -1
   );
-  const pinned = preview?.pin(resolved) ?? resolved;
+  // A consumer at an offset out of range follows auto.offset.reset, and may skip all records.
+  const pinned = preview?.pin(resolved, (offset, index) => {
+    const { range } = changes[index];
+    return range === undefined || offset >= range.start && offset <= range.end;
+  }) ?? resolved;
   return changes.map((change, index) => {
     const offset = pinned[index];
     return offset < 0 || resolved[index] < 0 || offset === change.new
