@@ -4,6 +4,7 @@
 // second member, which shares no assignor with the first. If the holder dies, its session expires;
 // if it only stalls, its next commit fails, and it commits before each batch that it sends.
 
+import { Admin } from "../../core/client/admin.ts";
 import type { Cluster } from "../../core/client/cluster.ts";
 import { readConsumerSettings } from "../../core/client/consumer/consumer_settings.ts";
 import { commitOffsetsAs } from "../../core/client/admin/group_offsets.ts";
@@ -21,6 +22,7 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { hasName } from "../../core/tools/inventory/read_errors.ts";
 
+const ASSIGNOR_PREFIX = "redrive-";
 const RETRY_MS = 500;
 const LEAVE_MS = 2000;
 /** How long a killed redrive blocks the next one. Brokers accept 6 s or more by default. */
@@ -44,7 +46,7 @@ export class ProgressLock {
     this.#cluster = cluster;
     this.#group = group;
     const assignor = {
-      name: `redrive-${encodeHex(context.host.randomBytes(8))}`,
+      name: ASSIGNOR_PREFIX + encodeHex(context.host.randomBytes(8)),
       isCooperative: false,
       userData: () => null,
       assign: noAssignments,
@@ -81,9 +83,9 @@ export class ProgressLock {
   async acquire(waitMs: number): Promise<void> {
     const { host: { clock }, interrupted, note } = this.#context;
     const deadlineMs = clock.monotonicMs() + waitMs;
-    const busy =
-      `another redrive, or a consumer, is using group ${this.#group}`;
+    const busy = `another redrive is using group ${this.#group}`;
     for (let attempt = 1; !interrupted.aborted; attempt++) {
+      await this.#rejectConsumers();
       const failure = await this.#join();
       if (failure === null) return;
       if (!hasName(failure, "INCONSISTENT_GROUP_PROTOCOL")) throw failure;
@@ -126,6 +128,23 @@ export class ProgressLock {
       this.#cluster.deadline(LEAVE_MS),
     );
     this.#member.close();
+  }
+
+  /** A group with the KIP-848 protocol would accept the join, and so let the redrive move its offsets. */
+  async #rejectConsumers(): Promise<void> {
+    // If this fails, so does the join.
+    const [{ value }] = await new Admin(this.#cluster).describeGroups([
+      this.#group,
+    ]);
+    if (!value?.members.length) return;
+    // A classic group has no assignor during a rebalance.
+    const { epoch, assignor } = value;
+    if (epoch === null && assignor === "") return;
+    if (assignor.startsWith(ASSIGNOR_PREFIX)) return;
+    throw new ExitError(
+      ExitCode.REFUSED,
+      `cannot record the progress in group ${this.#group}: it has running consumers; choose another with --progress-group`,
+    );
   }
 
   /** @returns `null` once this is the group's only member. */

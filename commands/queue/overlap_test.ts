@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
+import { startApplication } from "../../core/testing/scenarios/lag/application.ts";
 
 const COUNT = 1500;
 const LINE = "queue redrive dlq --to back --any-record -o name";
@@ -65,3 +66,21 @@ test("a redrive that stalls keeps others out until its session expires, and then
   deepEqual(new Set(values), new Set(VALUES));
   ok(values.length <= COUNT + 500, "Only the batch in flight is repeated");
 });
+
+for (const protocol of ["classic", "consumer"]) {
+  test(`a redrive does not join an application's group with the ${protocol} protocol`, async (cluster) => {
+    const stop = startApplication(cluster.terminal.host, "uncommitted", {
+      "bootstrap.servers": "b1:9092",
+      "group.id": "app",
+      "group.protocol": protocol,
+    }, { topic: "dlq" });
+    await cluster.sleep(10_000);
+    const { exitCode, stderr } = await cluster.attempt(
+      `${LINE} --progress-group app`,
+    );
+    await stop();
+    match(stderr, /in group app: it has running consumers/);
+    equal(exitCode, 3);
+    deepEqual(await sent(cluster), []);
+  });
+}
