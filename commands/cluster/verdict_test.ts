@@ -11,12 +11,10 @@ for (const topics of ["a topic", "no topic"]) {
   for (const [first, second, pauseMs] of [[2, 3, 0], [3, 2, 30_000]]) {
     Deno.test(`three nodes with ${topics} are unavailable without nodes ${first} and ${second}`, () =>
       withThreeNodes(async ({ world, kq }) => {
+        // Without a quorum, nothing names a broker that was fenced and has no replicas.
+        const lastCount = topics === "no topic" && pauseMs > 0 ? 2 : 3;
         const expect = async (status: string, reached: number[]) => {
-          // Without a quorum, nothing names a broker that was fenced and has no replicas.
-          const count = topics === "no topic" && pauseMs > 0 &&
-              status === "unavailable"
-            ? 2
-            : 3;
+          const count = status === "unavailable" ? lastCount : 3;
           const exitCode = status === "healthy" ? 0 : 1;
           const found = JSON.parse(
             (await kq("cluster health --groups -o json", { exitCode })).stdout,
@@ -48,7 +46,9 @@ for (const topics of ["a topic", "no topic"]) {
         await expect("unavailable", [1]);
         match(
           (await kq("cluster health", { exitCode: 1 })).stdout,
-          /^not healthy: unavailable, 1 of 3 brokers reached, /,
+          new RegExp(
+            `^not healthy: unavailable, 1 of ${lastCount} brokers reached, `,
+          ),
         );
       }));
   }

@@ -312,7 +312,6 @@ export async function newPassword(
   return { password: new Secret(text), shown: {} };
 }
 
-/** @throws {ExitError} If there is no such user. */
 /** The user name in a pasted text: without spaces around it and without `User:`, unless a user has exactly this name. */
 export function userNameIn(users: readonly ScramUser[], text: string): string {
   if (users.some(({ name }) => name === text)) return text;
@@ -321,6 +320,7 @@ export function userNameIn(users: readonly ScramUser[], text: string): string {
   return name;
 }
 
+/** @throws {ExitError} If there is no such user. */
 export function requireUser(users: readonly ScramUser[], name: string) {
   const found = users.find((user) => user.name === name);
   if (found !== undefined) return found;

@@ -39,7 +39,8 @@ const CONNECTION_FAILURES: readonly HostErrorKind[] = [
 /**
  * Polls until the condition holds.
  *
- * @param missing Returns why the condition does not hold; `null` if it holds.
+ * @param missing Returns why the condition does not hold; `null` if it holds. Only the first
+ * reason is printed, and each one for which it calls `announce`.
  * @throws {ExitError} `TIMED_OUT` with the last reason.
  */
 export async function waitUntil(
@@ -49,7 +50,7 @@ export async function waitUntil(
     readonly timeout: number | undefined;
     readonly interval: number | undefined;
   },
-  missing: () => Promise<string | null>,
+  missing: (announce: () => void) => Promise<string | null>,
 ): Promise<void> {
   const waitMs = flags.for ?? flags.timeout ?? FOR_MS;
   const startMs = host.clock.monotonicMs();
@@ -64,7 +65,7 @@ export async function waitUntil(
       const found = await withDeadline(
         host.clock,
         Math.max(leftMs, 1),
-        missing(),
+        missing(() => hasSaid = false),
         (): typeof LATE => LATE,
       );
       isFailure = found === LATE;

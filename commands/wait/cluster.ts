@@ -89,7 +89,8 @@ export default command({
       let health: ClusterHealth | undefined;
       // Those of the last attempt.
       let results: CheckResult[] = [];
-      await waitUntil(context, flags, async () => {
+      let hasServed = false;
+      await waitUntil(context, flags, async (announce) => {
         results = [];
         const missing = await missingBrokers(admin, flags.brokers ?? 1) ??
           await missingNodes(admin, flags.nodes);
@@ -100,6 +101,11 @@ export default command({
           offline !== "" || !(flags.healthy || flags.strict)
         ) return offline || null;
         const verdict = await judgeCluster(host, admin, tryFurtherChecks);
+        // What remains, such as lost records, may need the user.
+        if (!hasServed && verdict.health.problems.length === 0) {
+          hasServed = true;
+          announce();
+        }
         if (verdict.status !== "healthy") return verdict.problems.join("; ");
         ({ health } = verdict);
         results.push(...verdict.results);

@@ -42,7 +42,7 @@ interface DataHealth {
   readonly problems: string[];
   /** One line each: lost records and logs set aside. Waiting does not repair these. */
   readonly dataProblems: string[];
-  /** A broker with a wrong clock serves, so these must not stop a rolling restart. */
+  /** A broker with a wrong clock serves, so these are apart from `problems`. */
   readonly clockProblems: string[];
   /** Whether no broker has a connection to the coordinator. */
   readonly lacksCoordinator: boolean;

@@ -117,7 +117,6 @@ export class RecoverySite {
       "",
     );
     match(await this.kq("user list"), /alice/);
-    // Unlike the wait, this also fails if lost data is reported.
     await this.kq("cluster health");
     console.log(`ok: ${this.name}: ${procedure}`);
   }

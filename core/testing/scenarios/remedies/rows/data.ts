@@ -406,7 +406,10 @@ export const dataRemedies: readonly Remedy[] = [
         "kq doctor --only voter-metadata",
         /has set aside its metadata/,
       );
-      await site.untilHealthy();
+      await site.until(
+        "only the metadata that is set aside is left to repair",
+        async () => (await site.tryKq("cluster restart-order")).exitCode === 0,
+      );
       match(await operator.follows("kq export"), /retention.ms\W+-1/);
       const node = Number(id);
       copyFolder(site, { node, folder }, { node: 4, folder: "/copy" });
