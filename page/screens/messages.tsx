@@ -140,6 +140,10 @@ function Records({ params }: { params: Params }) {
     !schemas.isLoading || hasWaited ? callOf(search) : null,
     start === "live" ? "tail" : "once",
   );
+  const again = (): void => {
+    found.again();
+    void schemas.refresh();
+  };
   const isRunning = found.call !== null && found.exitCode === null;
   // The other searches are merged by the command.
   const rows = start === "live" || start === "end"
@@ -217,7 +221,7 @@ function Records({ params }: { params: Params }) {
       <Heading title="Messages" />
       <Card
         title="Records"
-        of={{ ...found, notes, exitCode }}
+        of={{ ...found, notes, exitCode, again }}
         canRefresh={start !== "live"}
         output="ndjson"
         tools={tools}
@@ -227,7 +231,7 @@ function Records({ params }: { params: Params }) {
             search={search}
             topics={names}
             decodeParam={params.decode}
-            onSame={found.again}
+            onSame={again}
           />
         }
       >

@@ -23,9 +23,20 @@ const LIST = { command: "schema list" };
 
 export function useTopicSchemas(
   topic: string,
-): TopicSchemas & { again(): void } {
+): TopicSchemas & { again(): void; refresh(): Promise<void> } {
   const subjects = useCall<Subject>(LIST, "once");
-  return { ...schemasIn(subjects, topic), again: subjects.again };
+  const schemas = schemasIn(subjects, topic);
+  return {
+    ...schemas,
+    again: subjects.again,
+    // Unlike `again`, it keeps the result unless the topic's schemas have changed.
+    refresh: async () => {
+      const { sides, failure } = await readTopicSchemas(topic);
+      if (failure === null && `${sides}` !== `${schemas.sides}`) {
+        subjects.again();
+      }
+    },
+  };
 }
 
 /** For a write: a schema may have been registered since the screen was opened. */

@@ -8,7 +8,6 @@ import {
 import { startBrowser, Tab } from "./browser.ts";
 import { denied, LoneBroker, OUTAGE_STEPS } from "./outages.ts";
 import { STEPS } from "./screens.ts";
-import { SEARCH_STEPS } from "./searches.ts";
 import { Shop } from "./shop.ts";
 import { step } from "./step.ts";
 
@@ -88,16 +87,6 @@ await shop.start();
 const tab = await Tab.open(browser, pictures);
 for (const each of STEPS) await step(each.name, tab, () => each(tab, shop));
 await tab.page.close();
-
-const searched = new Shop(kq, `${folder}/searched`);
-ending.defer(() => searched.stop());
-await searched.start();
-const searching = await Tab.open(browser, pictures);
-for (const each of SEARCH_STEPS) {
-  await step(each.name, searching, () => each(searching, searched));
-}
-await searching.page.close();
-await searched.stop();
 
 const lone = new LoneBroker(kq, `${folder}/lone`);
 ending.defer(() => lone.stop());

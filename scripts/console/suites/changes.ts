@@ -125,6 +125,16 @@ async function produceOnce({ tab, kq }: Scene): Promise<void> {
   match(await kq("consume mails --last 1 -f %v{hex}"), /^00\w{8}0e$/);
 }
 
+async function refreshReadsSchemas({ tab, kq }: Scene): Promise<void> {
+  await kq("topic create receipts");
+  await tab.go("messages?topic=receipts");
+  await tab.sees("Records", "No record was found.");
+  await kq("schema register receipts-value - --type AVRO", AVRO);
+  await kq("produce receipts --encode value", '{"total":7}\n');
+  await tab.submit("Refresh");
+  await tab.sees("Records", '{"total":7}');
+}
+
 async function isAbove(upper: Locator, lower: Locator): Promise<boolean> {
   return (await upper.boundingBox())!.y < (await lower.boundingBox())!.y;
 }
@@ -292,6 +302,7 @@ export async function changes(
     agedSetting,
     ...REDRIVE_STEPS,
     produceOnce,
+    refreshReadsSchemas,
     costFirst,
     purgeCompacted,
     deleteAndUndelete,

@@ -4,11 +4,13 @@ import { startBrowser, Tab } from "../browser.ts";
 import { step } from "../step.ts";
 import { changes } from "./changes.ts";
 import type { Suite } from "./scene.ts";
+import { searches } from "./searches.ts";
 import { kafka, setups } from "./setups.ts";
 import { site } from "./site.ts";
 
 const SUITES: Readonly<Record<string, Suite>> = {
   changes,
+  searches,
   site,
   setups,
   kafka,

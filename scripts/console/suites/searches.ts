@@ -1,12 +1,18 @@
 // A search gives everybody the same records, and its pages and its export have all of them.
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { createProducer } from "../../core/client/producer.ts";
-import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
-import { denoHost } from "../../core/platform/host/deno_host.ts";
-import { Tab } from "./browser.ts";
-import { ndjson, numbersIn, range } from "./records.ts";
-import { FIRST_ORDER_MS, type Shop } from "./shop.ts";
+import { createProducer } from "../../../core/client/producer.ts";
+import { encodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { Tab } from "../browser.ts";
+import { ndjson, numbersIn, range } from "../records.ts";
+import { FIRST_ORDER_MS, Shop } from "../shop.ts";
+import type { Stage } from "./scene.ts";
+
+interface ShopScene {
+  readonly tab: Tab;
+  readonly shop: Shop;
+}
 
 const MINUTE_MS = 60_000;
 const TOKYO = "Asia/Tokyo";
@@ -50,7 +56,7 @@ function visitsBetween(sinceMs: number, untilMs: number): number[] {
   ).map(({ id }) => id);
 }
 
-async function searchInTwoZones(tab: Tab, shop: Shop): Promise<void> {
+async function searchInTwoZones({ tab, shop }: ShopScene): Promise<void> {
   await shop.kq("topic create visits --replica-assignment 1");
   await shop.kq(
     "produce visits -i ndjson",
@@ -94,7 +100,7 @@ async function searchInTwoZones(tab: Tab, shop: Shop): Promise<void> {
   });
 }
 
-async function timesAsTyped(tab: Tab): Promise<void> {
+async function timesAsTyped({ tab }: ShopScene): Promise<void> {
   const sinceInUrl = async (pattern: RegExp) => {
     await tab.page.waitForURL((url) =>
       pattern.test(decodeURIComponent(url.hash))
@@ -138,7 +144,7 @@ async function timesAsTyped(tab: Tab): Promise<void> {
   });
 }
 
-async function containsAsText(tab: Tab, shop: Shop): Promise<void> {
+async function containsAsText({ tab, shop }: ShopScene): Promise<void> {
   await shop.kq("topic create customers --replica-assignment 1");
   await shop.kq(
     "produce customers",
@@ -163,7 +169,7 @@ async function containsAsText(tab: Tab, shop: Shop): Promise<void> {
   await tab.sees("Records", "100,5 is not a number: write it as 1234.5");
 }
 
-async function pagesWithoutGap(tab: Tab, shop: Shop): Promise<void> {
+async function pagesWithoutGap({ tab, shop }: ShopScene): Promise<void> {
   await tab.go("messages?topic=visits&from=beginning&limit=2000");
   deepEqual(await listed(tab, 2000), range(0, 2000));
   await tab.follow("Newer records");
@@ -179,7 +185,7 @@ async function pagesWithoutGap(tab: Tab, shop: Shop): Promise<void> {
   );
 }
 
-async function pagesOfLargeRecords(tab: Tab, shop: Shop): Promise<void> {
+async function pagesOfLargeRecords({ tab, shop }: ShopScene): Promise<void> {
   await shop.kq("topic create scans --replica-assignment 1,2");
   await shop.kq(
     "produce scans -i ndjson -z zstd",
@@ -199,7 +205,7 @@ async function pagesOfLargeRecords(tab: Tab, shop: Shop): Promise<void> {
   deepEqual(numbersIn(await tab.download("Export as ndjson")), range(0, 70));
 }
 
-async function undecodedRecords(tab: Tab, shop: Shop): Promise<void> {
+async function undecodedRecords({ tab, shop }: ShopScene): Promise<void> {
   await shop.kq("topic create refunds refunds-again --replica-assignment 1");
   const schema =
     '{"type":"record","name":"R","fields":[{"name":"id","type":"long"}]}';
@@ -231,7 +237,7 @@ async function undecodedRecords(tab: Tab, shop: Shop): Promise<void> {
   await tab.sees("Records", "Found 1 in 6 records");
 }
 
-async function abortedRecords(tab: Tab, shop: Shop): Promise<void> {
+async function abortedRecords({ tab, shop }: ShopScene): Promise<void> {
   await shop.kq("topic create payments --replica-assignment 1");
   const [{ address }] = JSON.parse(await shop.kq("broker list -o json"));
   const producer = createProducer(denoHost(), {
@@ -251,7 +257,7 @@ async function abortedRecords(tab: Tab, shop: Shop): Promise<void> {
   deepEqual(await listed(tab, 2), [1, 2]);
 }
 
-async function failoverDuringExport(tab: Tab, shop: Shop): Promise<void> {
+async function failoverDuringExport({ tab, shop }: ShopScene): Promise<void> {
   await shop.kq("topic create trips --replica-assignment 3:1:2,3:2:1,1:2:3");
   const ids = range(0, 1200);
   await shop.kq(
@@ -274,14 +280,22 @@ async function failoverDuringExport(tab: Tab, shop: Shop): Promise<void> {
   deepEqual(numbersIn(await exported), ids);
 }
 
-/** In this order, on a cluster of their own. */
-export const SEARCH_STEPS = [
-  searchInTwoZones,
-  timesAsTyped,
-  containsAsText,
-  pagesWithoutGap,
-  pagesOfLargeRecords,
-  undecodedRecords,
-  abortedRecords,
-  failoverDuringExport,
-];
+export async function searches(
+  { executable, folder, ending, tab, steps }: Stage,
+): Promise<void> {
+  const shop = new Shop(executable, folder);
+  ending.defer(() => shop.stop());
+  await shop.start();
+  await tab.page.goto(shop.url);
+  // The first step writes the topic `visits` for the others.
+  await steps<ShopScene>({ tab, shop }, [
+    searchInTwoZones,
+    timesAsTyped,
+    containsAsText,
+    pagesWithoutGap,
+    pagesOfLargeRecords,
+    undecodedRecords,
+    abortedRecords,
+    failoverDuringExport,
+  ]);
+}
