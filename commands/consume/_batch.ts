@@ -49,24 +49,34 @@ export class Batch implements PrinterOutput {
     return this.#printer.print(record);
   }
 
-  /** Completes the document, and ends this batch. The bytes are valid until `use` has settled. */
-  async deliver<T>(use: (bytes: Uint8Array) => Promise<T>): Promise<T> {
+  /** Completes the document, and ends this batch. Its parts are valid until `use` has settled. */
+  async deliverParts<T>(
+    use: (parts: readonly Uint8Array[]) => Promise<T>,
+  ): Promise<T> {
     await this.#printer.end();
-    const { sparePages, spareDocuments } = this.#owner;
-    const document = spareDocuments.pop() ?? new PrintBuffer();
-    const bytes = document.reserve(this.sizeBytes).subarray(0, this.sizeBytes);
-    let at = 0;
-    for (const page of this.#pages.splice(0)) {
-      bytes.set(page, at);
-      at += PAGE_BYTES;
-      sparePages.push(page);
-    }
-    bytes.set(this.buffer.take(), at);
     try {
-      return await use(bytes);
+      return await use([...this.#pages, this.buffer.take()]);
     } finally {
-      spareDocuments.push(document);
+      for (const page of this.#pages.splice(0)) {
+        this.#owner.sparePages.push(page);
+      }
     }
+  }
+
+  /** As `deliverParts`, with a copy in one piece. */
+  deliver<T>(use: (bytes: Uint8Array) => Promise<T>): Promise<T> {
+    const { spareDocuments } = this.#owner;
+    return this.deliverParts(async (parts) => {
+      const document = spareDocuments.pop() ?? new PrintBuffer();
+      const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
+      const bytes = document.reserve(sizeBytes).subarray(0, sizeBytes);
+      parts.forEach((part, index) => bytes.set(part, index * PAGE_BYTES));
+      try {
+        return await use(bytes);
+      } finally {
+        spareDocuments.push(document);
+      }
+    });
   }
 
   sendIfFull(): undefined {

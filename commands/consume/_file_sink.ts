@@ -259,9 +259,13 @@ export class FileSink implements GroupSink {
     if (!await calls.commit(announcements)) return;
     await mapConcurrently(files, PUTS_IN_FLIGHT, async (file) => {
       const name = fileName(file, this.options.format);
-      await file.batch.deliver((bytes) =>
-        calls.retrying(() => store.put(name, bytes))
-      );
+      await (store.putParts === undefined
+        ? file.batch.deliver((bytes) =>
+          calls.retrying(() => store.put(name, bytes))
+        )
+        : file.batch.deliverParts((parts) =>
+          calls.retrying(() => store.putParts!(name, parts))
+        ));
       this.#counts.records += file.batch.recordCount;
       this.#counts.files++;
     });

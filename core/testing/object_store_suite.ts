@@ -28,6 +28,14 @@ export async function checkObjectStore(store: ObjectStore): Promise<void> {
   await assert.rejects(store.get("a/c"), { kind: "notFound" });
 
   const large = Uint8Array.from({ length: 2_500_000 }, (_, i) => i % 251);
+  if (store.putParts !== undefined) {
+    const ends = [5, 5, 2_200_000, large.length];
+    await store.putParts(
+      "b",
+      ends.map((end, index) => large.subarray(ends[index - 1], end)),
+    );
+    assert.ok(bytesEqual(await store.get("b"), large));
+  }
   await store.put("b", large);
   assert.equal((await store.stat("b"))?.sizeBytes, large.length);
   assert.ok(bytesEqual(await store.get("b"), large));

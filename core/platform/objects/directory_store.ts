@@ -43,6 +43,10 @@ export class DirectoryStore implements ObjectStore {
   }
 
   put(key: string, bytes: Uint8Array): Promise<void> {
+    return this.putParts(key, [bytes]);
+  }
+
+  putParts(key: string, parts: readonly Uint8Array[]): Promise<void> {
     return this.#run("write", key, async (path) => {
       const { disk } = this.#host;
       const folder = folderOf(path);
@@ -60,7 +64,7 @@ export class DirectoryStore implements ObjectStore {
       const file = disk.open(temporary, this.#mode);
       try {
         try {
-          await this.#inSlices(bytes, (slice, at) => file.writeAt(slice, at));
+          await this.#inSlices(parts, (slice, at) => file.writeAt(slice, at));
           await file.sync();
         } finally {
           file.close();
@@ -94,7 +98,7 @@ export class DirectoryStore implements ObjectStore {
         const bytes = buffer?.subarray(0, sizeBytes) ??
           new Uint8Array(sizeBytes);
         let count = 0;
-        await this.#inSlices(bytes, (slice, at) => {
+        await this.#inSlices([bytes], (slice, at) => {
           count += file.readAt(slice, position + at);
         });
         return bytes.subarray(0, count);
@@ -204,16 +208,22 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async #inSlices(
-    bytes: Uint8Array,
+    parts: readonly Uint8Array[],
     run: (slice: Uint8Array, position: number) => void,
   ): Promise<void> {
-    for (let position = 0; position < bytes.length; position += SLICE_BYTES) {
-      if (position > 0) {
-        await new Promise<void>((done) =>
-          this.#host.clock.afterOthers(done, "begun")
-        );
+    let position = 0, pausePosition = SLICE_BYTES;
+    for (const part of parts) {
+      for (let at = 0; at < part.length; at += SLICE_BYTES) {
+        if (position >= pausePosition) {
+          pausePosition = position + SLICE_BYTES;
+          await new Promise<void>((done) =>
+            this.#host.clock.afterOthers(done, "begun")
+          );
+        }
+        const slice = part.subarray(at, at + SLICE_BYTES);
+        run(slice, position);
+        position += slice.length;
       }
-      run(bytes.subarray(position, position + SLICE_BYTES), position);
     }
   }
 

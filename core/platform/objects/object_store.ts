@@ -33,6 +33,8 @@ export interface ObjectStore {
    * `bytes` before the promise settles.
    */
   put(key: string, bytes: Uint8Array): Promise<void>;
+  /** As `put` of the concatenated parts. Missing if the store needs an object in one piece. */
+  putParts?(key: string, parts: readonly Uint8Array[]): Promise<void>;
   /**
    * Reads an object or a range of it. The result is shorter than the range only if the
    * object ends there.
