@@ -19,11 +19,18 @@ export function numbersIn(text: string): number[] {
   return [...text.matchAll(/request-(\d+)/g)].map(([, id]) => Number(id));
 }
 
-/** Waits for the page that has exactly these requests, and compares its export. */
+/** Waits for the page that has exactly these requests. */
 async function seesRequests(tab: Tab, ids: readonly number[]): Promise<void> {
   await tab.sees("Records", `request-${ids.at(-1)}.`, `Found ${ids.length} in`);
   await tab.settled();
   deepEqual(numbersIn(await tab.card("Records").innerText()), ids);
+}
+
+/** The export has the matches of all pages. */
+async function exportsRequests(
+  tab: Tab,
+  ids: readonly number[],
+): Promise<void> {
   deepEqual(numbersIn(await tab.download("Export as ndjson")), ids);
 }
 
@@ -59,12 +66,14 @@ async function searchInTimeOrder(tab: Tab, shop: Shop): Promise<void> {
   await tab.sees("Records", "the last page");
   await tab.follow("Older records");
   await seesRequests(tab, range(1700, 2200));
+  await exportsRequests(tab, range(1200, 2400));
 
   await tab.field("Read").selectOption("beginning");
   await tab.submit("Search", { Text: "failed", "Find at most": "20" });
   await seesRequests(tab, range(0, 60, 3));
   await tab.follow("Newer records");
   await seesRequests(tab, range(60, 120, 3));
+  await exportsRequests(tab, range(0, 2400, 3));
   await tab.picture("messages-pages");
 
   await tab.submit("Search", { Text: "-1500.", "Look through": "1000" });
