@@ -11,6 +11,7 @@ import {
   positionOf,
   type RecordChunk,
 } from "../../core/client/consumer.ts";
+import type { PartitionPosition } from "../../core/client/consumer/position.ts";
 import {
   partitionKey,
   type TopicPartition,
@@ -40,6 +41,8 @@ const HEADER_OVERHEAD_BYTES = 200;
 /** The merge needs the next records of every partition, so their fetches share this size. */
 const FETCHES_BYTES = 2 * MIB;
 const FETCH_MIN_BYTES = 4 * KIB;
+/** A partition's fetches grow up to this size, by the records that did not match. */
+const FETCH_GROWN_BYTES = 64 * KIB;
 /** In place of the size of a record that is outside the range of time. */
 const SKIPPED = -1;
 
@@ -59,6 +62,8 @@ interface Source {
   leaderEpoch: number;
   /** The reading's end, or where the reader has given it up. */
   to: number;
+  /** The consumer's, since the partition was opened last. */
+  position?: PartitionPosition;
 }
 
 export class ByTime {
@@ -130,6 +135,7 @@ export class ByTime {
     const { lane } = source, { times } = this.#selection;
     const { records } = chunk, cursor = new ChunkCursor(chunk);
     source.leaderEpoch = chunk.leaderEpoch;
+    let missedBytes = 0;
     for (let index = 0; index < records.length; index++) {
       const { offset, timestampMs } = records[index];
       if (!this.#merge.admits(lane, offset, timestampMs)) return;
@@ -146,6 +152,7 @@ export class ByTime {
           const found = search.finds(record, shown, decoder?.omittedIn(record));
           if (found === false || found !== true && !await found) {
             lane.add(offset, search.lastSizeBytes);
+            missedBytes += search.lastSizeBytes;
             continue;
           }
         } catch {
@@ -154,6 +161,13 @@ export class ByTime {
         }
       }
       lane.addMatch(offset, detached(record), memoryBytesOf(record));
+    }
+    const position = source.position!;
+    if (position.fetchLimitBytes < FETCH_GROWN_BYTES) {
+      position.fetchLimitBytes = Math.min(
+        position.fetchLimitBytes + missedBytes,
+        FETCH_GROWN_BYTES,
+      );
     }
   }
 
@@ -169,6 +183,7 @@ export class ByTime {
       if (source.lane.isRead) continue;
       this.#open.set(key, source);
       const position = positionOf(this.#consumer, source.reading);
+      source.position = position;
       position.fetchLimitBytes = maxBytes;
       // The epoch lets the consumer notice a truncation by the next leader.
       position.advance(position.offset, source.leaderEpoch);
