@@ -4,6 +4,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import fc from "fast-check";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { isFormula } from "../../core/platform/base/csv.ts";
 import { toInt64 } from "../../core/platform/base/int64.ts";
 import { timeOf, withTime } from "../../core/platform/record/record.ts";
 import {
@@ -84,16 +85,9 @@ const FORMAT = "%t %p %o %e %d %K %k{hex} %v{json} %h{%k=%v{base64};}\\n";
 const COLUMNS = ["topic", "partition", "offset", "timestamp", "key", "value"];
 const EXPECTED = {
   ndjson: (record: PrintedRecord) => jsonText(recordToJson(record)),
-  csv: (record: PrintedRecord) => {
-    const { topic, partition, offset, key, value } = recordToJson(record);
-    const timestamp = record.timestampMs < 0
-      ? null
-      : new Date(record.timestampMs).toJSON();
-    return csvLine(
-      { topic, partition, offset, timestamp, key, value },
-      COLUMNS.map((field) => ({ field })),
-    );
-  },
+  csv: (record: PrintedRecord) =>
+    csvOf(record, (text) => isFormula(text) ? `'${text}` : text),
+  "raw-csv": (record: PrintedRecord) => csvOf(record, String),
   text: (record: PrintedRecord) =>
     [
       record.topic,
@@ -110,13 +104,25 @@ const EXPECTED = {
     ].join(" "),
 };
 
-for (const output of ["ndjson", "csv", "text"] as const) {
+function csvOf(record: PrintedRecord, guard: (text: string) => string): string {
+  const { topic, partition, offset, key, value } = recordToJson(record);
+  const timestamp = record.timestampMs < 0
+    ? null
+    : new Date(record.timestampMs).toJSON();
+  return csvLine(
+    { topic, partition, offset, timestamp, key, value },
+    COLUMNS.map((field) => ({ field })),
+    guard,
+  );
+}
+
+for (const output of ["ndjson", "csv", "raw-csv", "text"] as const) {
   Deno.test(`-o ${output} prints any record as the string functions would`, () =>
     fc.assert(
       fc.asyncProperty(fc.array(batches, { maxLength: 3 }), async (all) => {
         const process = new FakeProcess(), out = new Output(process);
         const printer = recordPrinter(out, output, FORMAT);
-        let expected = output === "csv" ? `${COLUMNS}\n` : "";
+        let expected = output.endsWith("csv") ? `${COLUMNS}\n` : "";
         for (const { cursor, records } of all) {
           for (const [index, record] of records.entries()) {
             await printer.print(cursor.at(index));

@@ -64,6 +64,7 @@ Deno.test("printRows() prints a valid document for no rows", async () => {
     ndjson: "",
     yaml: "[]\n",
     csv: "name,partitionCount,topicId\n",
+    "raw-csv": "name,partitionCount,topicId\n",
     name: "",
   };
   for (const format of OUTPUT_FORMATS) {
