@@ -37,3 +37,25 @@ Deno.test("--mark-decoded tells a decoded value from the same JSON written as te
     equal(await kq("consume copy --until-end"), '{"id":1}\n{"id":1}\n');
     await rejects(kq(`${consume} --mark-decoded`), /needs -o json or ndjson/);
   }));
+
+Deno.test("--encode restores the bytes of a marked dump, in which not every side was decoded", () =>
+  withTerminal(async (kq) => {
+    await kq("topic create t -p 1");
+    await kq("schema register t-key -", '"string"');
+    await kq("schema register t-value -", '"long"');
+    await kq("produce t -k : --encode both", '"a":1\n');
+    await kq("produce t -k : --encode value", "b:2\n");
+    await kq("produce t -k :", "c:3\nd:not JSON\n");
+    const bytes = "consume t --until-end -f %k{hex}:%v{hex}\\n";
+    const before = await kq(bytes);
+    const load = "produce t -i ndjson --encode both";
+    await kq(
+      load,
+      await kq("consume t --until-end --decode auto --mark-decoded -o ndjson"),
+    );
+    equal(await kq(bytes), before + before);
+    await rejects(
+      kq(load, '{"value":"1","decoded":"value"}'),
+      /line 1: decoded: expected a list/,
+    );
+  }));

@@ -79,6 +79,7 @@ export async function openEncoder(
     for (const { side, id, encode } of encoders) {
       const bytes = record[side];
       if (bytes === null || (flags.tombstone && bytes.length === 0)) continue;
+      if (record.decoded?.includes(side) === false) continue;
       try {
         encoded[side] = framed(
           id,

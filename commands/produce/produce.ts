@@ -146,7 +146,8 @@ const FLAGS = {
   encode: {
     kind: "text",
     value: "value|key|both",
-    doc: "Encode JSON with the latest schema of TOPIC-value or TOPIC-key",
+    doc:
+      'Encode JSON with the latest schema of TOPIC-value or TOPIC-key; of an ndjson record with a "decoded" list, only the sides in that list',
   },
   schema: {
     kind: "text",

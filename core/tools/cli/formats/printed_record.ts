@@ -85,4 +85,6 @@ export interface InputRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly PrintedHeader[];
+  /** As in `PrintedRecord`. If it is given, any other side holds the stored bytes. */
+  readonly decoded?: PrintedRecord["decoded"];
 }

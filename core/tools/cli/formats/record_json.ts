@@ -141,8 +141,7 @@ const parser = new JsonObjectParser([...FIELDS, "decoded"]);
 
 /**
  * Parses the output of `recordToJson`. Offset, leader epoch and timestamp type are
- * skipped, because the broker assigns them. So are the topic, which the command line names,
- * and the mark of `consume --mark-decoded`.
+ * skipped, because the broker assigns them. So is the topic, which the command line names.
  *
  * @param place The line's name in errors.
  * @returns `null` for a blank line. The bytes are valid until the next call.
@@ -174,6 +173,7 @@ export function recordFromJson(
     6: key = null,
     7: value,
     8: headers = [],
+    9: decoded,
   } = fields;
   if (value === undefined) {
     throw new UsageError(
@@ -196,7 +196,16 @@ export function recordFromJson(
       ? memberText(line, "value")
       : bytesOf(value, place, "value"),
     headers: headersOf(headers, place),
+    decoded: decoded === undefined ? undefined : sidesOf(decoded, place),
   };
+}
+
+function sidesOf(value: JsonValue, place: Place): ("key" | "value")[] {
+  return (Array.isArray(value) ? value : [null]).map((item) => {
+    const side = item instanceof JsonString && decodeUtf8(item.bytes());
+    if (side === "key" || side === "value") return side;
+    throw wrong(place, "decoded", 'a list of "key" and "value"');
+  });
 }
 
 /** Whether a key or value stands for its own JSON text. */
