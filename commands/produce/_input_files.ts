@@ -5,7 +5,7 @@ import {
   fileChunks,
   type ReadChunk,
 } from "../../core/platform/base/read_chunk.ts";
-import { type File, HostError } from "../../core/platform/host/host.ts";
+import { type File, HostError, type ReadOnlyFile } from "../../core/platform/host/host.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -23,15 +23,21 @@ export class InputFile {
   #pipe: ReadChunk | null;
   #closePipe: (() => void) | undefined;
   #file: File | null = null;
-  #saved: File | null = null;
+  #saved: ReadOnlyFile | null = null;
 
-  /** @param path `-` for standard input. */
-  constructor(context: CommandContext, path: string) {
+  /**
+   * @param path `-` for standard input.
+   * @param isReadTwice If not, standard input is always read as a pipe.
+   */
+  constructor(context: CommandContext, path: string, isReadTwice: boolean) {
     this.#context = context;
     this.path = path === "-" ? null : path;
+    if (isReadTwice && (path === "-" || path === "/dev/stdin")) {
+      this.#saved = context.process.takeStdinFile?.() ?? null;
+    }
     const pipe = path === "-" ? null : context.process.openPipe?.(path);
     this.#closePipe = pipe?.close;
-    this.#pipe = path === "-"
+    this.#pipe = this.#saved !== null ? null : path === "-"
       ? lazily(() => stdinChunks(context))
       : pipe
       ? lazily(() => pipeChunks(context, pipe.read))
@@ -46,8 +52,8 @@ export class InputFile {
     return this.#pipe !== null;
   }
 
-  /** The temporary file that `save` has written. */
-  get saved(): File | null {
+  /** The file if it has no path: standard input, or what `save` has written. */
+  get saved(): ReadOnlyFile | null {
     return this.#saved;
   }
 

@@ -95,7 +95,7 @@ export class RecordSources {
     checkRowOptions(options);
     this.#openLines = isRowFormat(options.input) ? null : lineSources(options);
     this.#files = (paths.length === 0 ? ["-"] : paths).map((path) =>
-      this.#cleanup.use(new InputFile(context, path))
+      this.#cleanup.use(new InputFile(context, path, this.mayCheck))
     );
   }
 

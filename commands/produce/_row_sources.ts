@@ -166,7 +166,8 @@ async function parquetRows(
     import("../../core/processing/sql/parquet/parquet_table.ts"),
     import("../../core/tools/sql_shell/parquet_location.ts"),
   ]);
-  const isFile = !file.isPipe && !file.name.startsWith("s3://") &&
+  const isFile = file.saved !== null ||
+    !file.isPipe && !file.name.startsWith("s3://") &&
     context.host.disk.stat(file.name)?.isDirectory === false;
   // Parquet is read from its end.
   if (

@@ -4,6 +4,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import {
   concatBytes,
+  decodeUtf8,
   encodeLatin1,
   encodeUtf8,
 } from "../../core/platform/base/bytes.ts";
@@ -13,6 +14,7 @@ import { startTestBroker } from "../../core/testing/fixtures/command_world.ts";
 type Content = string | Uint8Array;
 
 interface Loader {
+  readonly address: string;
   readonly kq: Awaited<ReturnType<typeof startTestBroker>>["kq"];
   save(name: string, content: Content): string;
   /** Produces a file, or with `isPiped` standard input. Returns the new records as `KEY VALUE`. */
@@ -78,7 +80,7 @@ async function withLoader(
       "-c",
       "max.message.bytes=600000",
     ]);
-    await use({ kq, save, load });
+    await use({ address: broker.address, kq, save, load });
   } finally {
     await broker.stop();
     await Deno.remove(directory, { recursive: true });
@@ -352,6 +354,28 @@ Deno.test("a bad file sends nothing, and the error names the line and the cause"
       (await load(rows, "-i csv")).records,
       Array(50_000).fill(' {"id":1,"name":"Zoë"}'),
     );
+  }));
+
+Deno.test("a file on standard input is checked too, from where a script has left it", () =>
+  withLoader(async ({ kq, save, address }) => {
+    const load = (flags: string, content: Content) =>
+      new Deno.Command("sh", {
+        args: [
+          "-c",
+          `{ read -r title; "$0" produce t -b ${address} ${flags} && cat; } <"$1"`,
+          `${import.meta.dirname}/../../scripts/kq`,
+          save("in", content),
+        ],
+      }).output();
+    const lines = `title\n${'{"id":1}\n'.repeat(40_000)}`;
+    const bad = await load("-i jsonl", `${lines}{\n`);
+    match(
+      decodeUtf8(bad.stderr),
+      /standard input: line 40001: .*; nothing was sent/,
+    );
+    const good = await load("-i jsonl", lines);
+    deepEqual([bad.code, good.code, good.stdout.length], [1, 0, 0]);
+    equal((await kq(["consume", "t", "--count"])).stdout, "40000\n");
   }));
 
 Deno.test("a schema decides the types of a CSV file", () =>

@@ -1,6 +1,6 @@
 // The calls of the C library that kq needs on macOS too, and also with the fast paths off.
 //
-// Source: poll(2), pipe(7), getrlimit(2), sigaction(2), statfs(2).
+// Source: poll(2), pipe(7), lseek(2), getrlimit(2), sigaction(2), statfs(2).
 
 const LIBRARIES = {
   linux: ["libc.so.6", "libc.so"],
@@ -21,12 +21,16 @@ const SIGNAL_CALLS = {
 const PIPE_CALLS = {
   ioctl: { parameters: ["i32", "usize", "buffer"], result: "i32" },
 } as const;
+const SEEK_CALLS = {
+  lseek: { parameters: ["i32", "i64", "i32"], result: "i64" },
+} as const;
 type Posix = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 
 /** struct sigaction starts with the handler, and is smaller than this on every system. */
 const SIGACTION_BYTES_MAX = 256;
 const SIG_IGN = 1n;
 const FIONREAD = 0x541bn;
+const [SEEK_CUR, SEEK_END] = [1, 2];
 const POLLOUT = 4;
 const POLLERR = 8;
 const POLLHUP = 16;
@@ -61,6 +65,13 @@ export function unreadPipeBytes(fd: number): number {
   }
   const count = new Int32Array(new ArrayBuffer(4));
   return pipeCalls?.ioctl(fd, FIONREAD, count) === 0 ? count[0] : 0;
+}
+
+/** Moves a regular file's position to its end. @returns The former position; `null` if the system cannot do that. */
+export function skipToEnd(fd: number): number | null {
+  const calls = open(SEEK_CALLS);
+  const position = Number(calls?.lseek(fd, 0n, SEEK_CUR) ?? -1);
+  return position >= 0 && calls!.lseek(fd, 0n, SEEK_END) >= 0 ? position : null;
 }
 
 /** False also if the system cannot tell. */
