@@ -3,8 +3,10 @@
 import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
 import { producerConfig } from "../../core/platform/config/client/client_config.ts";
 import { readConfig } from "../../core/platform/config/table.ts";
+import type { Clock } from "../../core/platform/host/host.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
 import { TooLongError } from "../../core/tools/cli/formats/byte_scanner.ts";
 import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import type { HarmFlags } from "../../core/tools/cli/harm.ts";
@@ -46,6 +48,7 @@ export async function checkFiles(
   let check: RecordCheck | undefined;
   for await (const source of sources) {
     check ??= recordCheck(
+      context,
       config,
       target,
       await untilInterrupted(
@@ -129,6 +132,7 @@ export async function checkSource(
 }
 
 export function recordCheck(
+  { host }: CommandContext,
   config: Map<string, string>,
   target: Target,
   { partitionCount, entries }: TopicFacts,
@@ -147,7 +151,10 @@ export function recordCheck(
   }
   const sizeMax = Math.min(...limits.map(([, bytesMax]) => bytesMax));
   const needsKey = settings.get("cleanup.policy")?.includes("compact");
-  return ({ key, value, partition: named }) => {
+  const timeProblem = timestampCheck(settings, host.clock);
+  return ({ key, value, partition: named, timestampMs }) => {
+    const problem = timestampMs === undefined ? null : timeProblem(timestampMs);
+    if (problem !== null) return problem;
     const partition = target.partition ??
       (target.partitioner === undefined ? named : undefined) ?? 0;
     if (partition >= partitionCount) {
@@ -163,5 +170,33 @@ export function recordCheck(
     if (sizeBytes <= sizeMax) return null;
     const limit = limits.find(([, bytesMax]) => sizeBytes > bytesMax)!;
     return `the record has ${sizeBytes} bytes, more than ${limit.join("=")}`;
+  };
+}
+
+/** A broker accepts only timestamps near its own time. */
+function timestampCheck(
+  settings: ReadonlyMap<string, string | null>,
+  clock: Clock,
+): (timestampMs: number) => string | null {
+  if (settings.get("message.timestamp.type") === "LogAppendTime") {
+    return () => null;
+  }
+  const [before, after] = ["before", "after"].map((side) => {
+    const name = `message.timestamp.${side}.max.ms`;
+    return { name, limitMs: Number(settings.get(name) ?? Infinity) };
+  });
+  let nowMs = clock.wallMs();
+  const isAccepted = (timestampMs: number): boolean =>
+    timestampMs >= nowMs - before.limitMs &&
+    timestampMs <= nowMs + after.limitMs;
+  return (timestampMs) => {
+    if (isAccepted(timestampMs)) return null;
+    // A dry run can read live records for a long time.
+    nowMs = clock.wallMs();
+    if (isAccepted(timestampMs)) return null;
+    const { name, limitMs } = timestampMs < nowMs ? before : after;
+    return `the timestamp ${
+      formatMoment(timestampMs)
+    } is further from now than the topic's ${name}=${limitMs} allows`;
   };
 }

@@ -79,7 +79,7 @@ async function checkTopic(
     [topic],
     "whether the topic's configs reject a record",
   );
-  return recordCheck(config, target, {
+  return recordCheck(context, config, target, {
     partitionCount: length,
     entries: described?.entries ?? [],
   });

@@ -356,6 +356,18 @@ Deno.test("a bad file sends nothing, and the error names the line and the cause"
     );
   }));
 
+Deno.test("a timestamp that the topic would reject sends nothing", () =>
+  withLoader(async ({ load, kq }) => {
+    const limit = "message.timestamp.after.max.ms=3600000";
+    await kq(["config", "set", "topic", "t", limit]);
+    const { exitCode, stderr, records } = await load(
+      `at\n${`${Date.now()}\n`.repeat(50_000)}2090-01-01\n`,
+      "-i csv --timestamp-field at",
+    );
+    match(stderr, new RegExp(`line 50002: .*${limit}.*nothing was sent`));
+    deepEqual([exitCode, records], [1, []]);
+  }));
+
 Deno.test("a file on standard input is checked too, from where a script has left it", () =>
   withLoader(async ({ kq, save, address }) => {
     const load = (flags: string, content: Content) =>
