@@ -276,9 +276,12 @@ export class FileSink implements GroupSink {
     const { topic, partition, exportedTo } = state, { group } = this.calls;
     const error = new ExitError(
       ExitCode.REFUSED,
-      `group ${group} is at offset ${offset} of ${topic}:${partition}, but the export to ${this.store.url} has already reached ${exportedTo}; ` +
-        "to export again, or if the topic was recreated, use another folder; " +
-        `to continue, run kq offset reset ${group} --topic ${topic}:${partition} --to-offset ${exportedTo} --execute`,
+      // An open file is never written now, so `exportedTo` is no place to continue.
+      state.batch !== null
+        ? `${topic}:${partition} went back to offset ${offset}, so it was truncated or recreated; start the export again`
+        : `group ${group} is at offset ${offset} of ${topic}:${partition}, but the export to ${this.store.url} has already reached ${exportedTo}; ` +
+          "to export again, or if the topic was truncated or recreated, use another folder; " +
+          `to continue, run kq offset reset ${group} --topic ${topic}:${partition} --to-offset ${exportedTo} --execute`,
     );
     this.#failure = { error, isThrown: true };
     throw error;

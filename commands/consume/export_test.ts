@@ -118,6 +118,45 @@ Deno.test(
 );
 
 Deno.test(
+  "a topic that is recreated under an open file stops the export, and the next run skips nothing",
+  withTopic(async (cluster) => {
+    const running = cluster.attempt(EXPORT);
+    await cluster.sleep(10_000);
+    await cluster.kq("topic delete t --yes");
+    await cluster.kq("topic create t -p 1");
+    await cluster.kq("produce t", "x\ny\nz\n");
+    const { exitCode, stderr } = await running;
+    equal(exitCode, 3, stderr);
+    match(stderr, /t:0 went back to offset 0.*start the export again/);
+    await cluster.kq(`${EXPORT} --until-end`);
+    deepEqual(filesOf(cluster), { [nameOf(0, 2)]: "x\ny\nz\n" });
+  }),
+);
+
+Deno.test(
+  "an announced file is finished with other flags, and after some of its records were deleted",
+  withTopic(async (cluster) => {
+    const { disk } = cluster.terminal;
+    disk.failRandomly(
+      1,
+      "noSpace",
+      ({ action, path }) => action === "write" && path.startsWith("/lake"),
+    );
+    equal((await cluster.attempt(`${EXPORT} --until-end -o csv`)).exitCode, 1);
+    disk.clearFaults();
+    await cluster.kq("produce t", "c\n");
+    await cluster.kq("topic purge t --to-offset 1 --yes");
+    const { exitCode, stderr } = await cluster.attempt(`${EXPORT} --until-end`);
+    equal(exitCode, 1);
+    match(stderr, /t:0 offsets? 0 .*records were deleted/);
+    deepEqual(filesOf(cluster), {
+      [nameOf(0, 1)]: "b\n",
+      [nameOf(2, 2)]: "c\n",
+    });
+  }),
+);
+
+Deno.test(
   "records that were deleted between two runs fail the second run once",
   withTopic(async (cluster) => {
     await cluster.kq(`${EXPORT} --until-end`);
