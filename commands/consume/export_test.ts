@@ -145,7 +145,7 @@ Deno.test(
     equal((await cluster.attempt(`${EXPORT} --until-end -o csv`)).exitCode, 1);
     disk.clearFaults();
     await cluster.kq("produce t", "c\n");
-    await cluster.kq("topic purge t --to-offset 1 --yes");
+    await cluster.kq("topic purge t --before 1 --yes");
     const { exitCode, stderr } = await cluster.attempt(`${EXPORT} --until-end`);
     equal(exitCode, 1);
     match(stderr, /t:0 offsets? 0 .*records were deleted/);

@@ -5,7 +5,11 @@ import {
   fileChunks,
   type ReadChunk,
 } from "../../core/platform/base/read_chunk.ts";
-import { type File, HostError, type ReadOnlyFile } from "../../core/platform/host/host.ts";
+import {
+  type File,
+  HostError,
+  type ReadOnlyFile,
+} from "../../core/platform/host/host.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -37,7 +41,9 @@ export class InputFile {
     }
     const pipe = path === "-" ? null : context.process.openPipe?.(path);
     this.#closePipe = pipe?.close;
-    this.#pipe = this.#saved !== null ? null : path === "-"
+    this.#pipe = this.#saved !== null
+      ? null
+      : path === "-"
       ? lazily(() => stdinChunks(context))
       : pipe
       ? lazily(() => pipeChunks(context, pipe.read))

@@ -168,7 +168,7 @@ async function parquetRows(
   ]);
   const isFile = file.saved !== null ||
     !file.isPipe && !file.name.startsWith("s3://") &&
-    context.host.disk.stat(file.name)?.isDirectory === false;
+      context.host.disk.stat(file.name)?.isDirectory === false;
   // Parquet is read from its end.
   if (
     file.isPipe ||
