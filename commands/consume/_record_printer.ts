@@ -202,7 +202,13 @@ function csvPrinter(
       head = "";
       if (record.timestampMs !== timeMs) {
         timeMs = record.timestampMs;
-        time = encodeUtf8(`,${isoTime(timeMs) ?? ""},`);
+        const text = isoTime(timeMs) ?? "";
+        // A year after 9999 has a sign.
+        time = encodeUtf8(
+          `,${
+            formulas !== null && text[0] === "+" ? formulas.escape(text) : text
+          },`,
+        );
       }
       // No character of a topic's name needs quotes.
       buffer.text(

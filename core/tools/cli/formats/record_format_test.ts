@@ -247,7 +247,10 @@ Deno.test("recordFromJson() rejects input that would be sent incorrectly", () =>
     ["[]", /expected a JSON object/],
     ['{"key":"a"}', /expected a record with a value/],
     ['{"vlaue":"a"}', /unknown field "vlaue", did you mean "value"/],
-    ['{"value":5}', /value: expected a text, \{"base64": …\} or null/],
+    [
+      '{"value":"a","headers":[{"key":"h","value":5}]}',
+      /expected a text, \{"base64": …\} or null/,
+    ],
     ['{"value":{"base64":"%"}}', /value: expected base64/],
     ['{"value":"a","partition":"0"}', /partition: expected a whole number/],
     ['{"value":"a","headers":{"a":"b"}}', /headers: expected a list/],
@@ -256,6 +259,7 @@ Deno.test("recordFromJson() rejects input that would be sent incorrectly", () =>
     throws(() => fromJson(line, "line 4"), reason);
   }
   equal(fromJson('{"value":null}', "line 1").value, null);
+  deepEqual(fromJson('{"value":5}', "line 1").value, bytes("5"));
   equal(
     fromJson('{"value":"","timestamp":-1}', "x").timestampMs,
     undefined,
