@@ -41,8 +41,8 @@ Deno.test("--mark-decoded tells a decoded value from the same JSON written as te
 Deno.test("--encode restores the bytes of a marked dump, in which not every side was decoded", () =>
   withTerminal(async (kq) => {
     await kq("topic create t -p 1");
-    await kq("schema register t-key -", '"string"');
-    await kq("schema register t-value -", '"long"');
+    await kq("schema register t-key - --type AVRO", '"string"');
+    await kq("schema register t-value - --type AVRO", '"long"');
     await kq("produce t -k : --encode both", '"a":1\n');
     await kq("produce t -k : --encode value", "b:2\n");
     await kq("produce t -k :", "c:3\nd:not JSON\n");
