@@ -23,7 +23,7 @@ import {
   tokenOf,
   writeToken,
 } from "../../core/tools/cli/formats/token.ts";
-import { confirmHarms } from "../../core/tools/cli/harm.ts";
+import { confirmHarms, type Harm } from "../../core/tools/cli/harm.ts";
 import { PrintBuffer } from "../../core/tools/cli/print_buffer.ts";
 import type { CellKind, RowOptions, Rows } from "./_row_formats.ts";
 
@@ -45,7 +45,8 @@ export async function csvRows(
   const file = await openCsv(
     open,
     name,
-    options.delimiter ?? (options.input === "tsv" ? "\t" : undefined),
+    options.delimiter,
+    options.input === "tsv",
   );
   file.notes.forEach(note);
   const names = columnNames(file.header);
@@ -78,25 +79,42 @@ async function inferredKinds(
   name: string,
   options: RowOptions,
 ): Promise<CellKind[]> {
-  const { source, ambiguousCells, isHeaderData } = await inferCsv(
+  const { source, ambiguousCells, strayTexts, isHeaderData } = await inferCsv(
     name,
     file.header,
     file.rows,
     file.delimiter,
   );
+  const found: Harm[] = [];
   if (isHeaderData) {
+    found.push("take a row for the header");
     context.note(
       `warning: ${
         printable(name)
       }: the first line names the fields, but looks like a row; if it is one, add a header line`,
     );
-    await confirmHarms(
-      context,
-      options,
-      { found: ["take a row for the header"], flag: "yes" },
-      "nothing was sent",
-    );
   }
+  for (const [index, stray] of strayTexts.entries()) {
+    if (stray === null) continue;
+    const column = printable(`column ${file.header[index].trim()}`);
+    const first = printable(stray.first);
+    if (stray.isOnlyOne) {
+      found.push("send numbers as text");
+      context.note(
+        `warning: ${column} has only numbers, except ${first}; correct that cell, or remove a row of totals or units`,
+      );
+    } else {
+      context.note(
+        `note: ${column} stays text, because not all its cells are plain numbers (first: ${first})`,
+      );
+    }
+  }
+  await confirmHarms(
+    context,
+    options,
+    { found, flag: "yes" },
+    "nothing was sent",
+  );
   return source.values.map(({ type }, index) => {
     if (ambiguousCells[index] === null) {
       return isNumber(type)
@@ -143,8 +161,10 @@ class CsvJson {
       const fieldStart = out.sizeBytes;
       writeToken(out, this.#names[column]);
       if (this.#writeCell(row, column)) continue;
-      if (this.omitsNulls) out.sizeBytes = fieldStart;
-      else out.text("null");
+      // A separator at the end of each line is no field.
+      if (this.omitsNulls || this.file.header[column] === "") {
+        out.sizeBytes = fieldStart;
+      } else out.text("null");
     }
     if (out.sizeBytes === 0) return encodeUtf8("{}");
     out.byte(CLOSE_OBJECT);

@@ -139,6 +139,7 @@ Deno.test("each format gives the same records, however it was saved", () =>
         `Stock, May\n${GERMAN}`,
         `Stock;;;\n;;;\n${GERMAN};;;\n;;;\n`,
         CSV.replace("true", "TRUE"),
+        CSV.replaceAll("\n", ",\n"),
       ]],
       ["csv --delimiter :", [CSV.replaceAll(",", ":")]],
       ["tsv", [encodeUtf16(`\ufeff${CSV.replaceAll(",", "\t")}`)]],
@@ -201,6 +202,11 @@ Deno.test("names, text and digits stay as they are", () =>
       ],
       ["Name, first\nLee, Ann\n", "-i tsv", ' {"Name, first":"Lee, Ann"}'],
       ["a,2024\nx,1\n", "-i csv --yes", ' {"a":"x","2024":1}'],
+      [
+        "n\n1\n2\nx\n",
+        "-i csv --yes",
+        ...["1", "2", "x"].map((n) => ` {"n":"${n}"}`),
+      ],
       ["a,b\n", "-i csv"],
       [
         '{"c": {"id": "a\\"b"}, "id": 1}',
@@ -252,6 +258,11 @@ Deno.test("a bad file sends nothing, and the error names the line and the cause"
     );
     const cases: [content: Content, flags: string, message: RegExp][] = [
       [`${rows}2\n`, "-i csv", /in: line 50002: 1 values for 2 columns/],
+      [`${rows}Total,\n`, "-i csv", /column id .* Total at .*in line 50002/],
+      ["id,n\n,kg\n1,2\n3,4\n", "-i csv", /column n .* kg at .*in line 2/],
+      [`Item,,Stock,\n${CSV}`, "-i csv", /may span two rows/],
+      [CSV, "-i tsv", /has no tab.*--delimiter ','/],
+      [GERMAN, "-i tsv", /has no tab.*--delimiter ';'/],
       [
         `${rows}2,"Bo\n3,Cy\n`,
         "-i csv",
@@ -362,7 +373,7 @@ Deno.test("a timestamp that the topic would reject sends nothing", () =>
     await kq(["config", "set", "topic", "t", limit]);
     const { exitCode, stderr, records } = await load(
       `at\n${`${Date.now()}\n`.repeat(50_000)}2090-01-01\n`,
-      "-i csv --timestamp-field at",
+      "-i csv --timestamp-field at --yes",
     );
     match(stderr, new RegExp(`line 50002: .*${limit}.*nothing was sent`));
     deepEqual([exitCode, records], [1, []]);

@@ -169,7 +169,7 @@ const FLAGS = {
     doc: "The Protobuf message to encode values as (default: the first)",
   },
   yes: acceptingFlag(
-    "records are older than the topic's retention, a CSV header looks like a row, or a tombstone may miss its key",
+    "records are older than the topic's retention, a CSV header looks like a row, one cell turns a column of numbers into text, or a tombstone may miss its key",
   ),
   ...dryRunFlags,
   ...registryFlags,

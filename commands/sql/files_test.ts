@@ -8,6 +8,9 @@ import { startTestBroker } from "../../core/testing/fixtures/command_world.ts";
 const FILES = {
   "doubt.csv": "Name;Price, EUR\nAnn;1,50\n",
   "tabs.tsv": "Name, first\tCity\nLee, Ann\tParis\n",
+  "commas.tsv": "id,name\n1,Bo\n",
+  "comment.json":
+    '// exported\n[\n  {\n    "a": 1\n  },\n  {\n    "a": 2\n  }\n]\n',
   "merged.csv": 'id,name\n1,"Bo\n2,"Cy"\n',
   "latin.csv": encodeLatin1("Größe;n\n1;2\n"),
   "latin.jsonl": encodeLatin1('{"a":1}\n{"a":"ö"}\n'),
@@ -41,6 +44,10 @@ Deno.test("sql reads a file right or names the cause, and exports data unchanged
       'NAME,"Price, EUR"\nAnn,1.5\n',
     );
     match((await all("tabs.tsv")).stdout, /\n"Lee, Ann",Paris\n/);
+    match((await all("commas.tsv")).stderr, /no tab.*--delimiter ','/);
+    const commented = await all("comment.json");
+    equal(commented.exitCode, 1);
+    match(commented.stderr, /comment.json line 1: .*expected an object/);
     match((await all("merged.csv")).stderr, /line 2: a quote in a cell/);
     match((await all("latin.csv")).stderr, /latin.csv line 1: expected UTF-8/);
     match(

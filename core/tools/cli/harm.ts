@@ -15,6 +15,7 @@ export type Harm =
   | "delete records for good"
   | "write records that expire at once"
   | "take a row for the header"
+  | "send numbers as text"
   | "skip unread records"
   | "leave records behind"
   | "send records twice"

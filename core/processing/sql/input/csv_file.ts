@@ -37,12 +37,14 @@ const TITLE_COUNT_MAX = 9;
 /**
  * @param open Opens the file at its start.
  * @param given The separator, if the user has named it.
+ * @param isTsv Whether the file's name or format promises tabs.
  * @throws {RecordError} If the file is empty, or can be read in two ways.
  */
 export async function openCsv(
   open: () => ReadChunk,
   path: string,
-  given?: string,
+  given: string | undefined,
+  isTsv: boolean,
 ): Promise<CsvFile> {
   const lines = await firstLines(open(), path, SAMPLE_LINE_COUNT);
   // Excel's line that names the separator.
@@ -54,9 +56,11 @@ export async function openCsv(
     );
   }
   const named = given ?? declared;
-  const reading = named === undefined
-    ? detect(lines, path)
-    : readingOf(lines, named, true);
+  const reading = named !== undefined
+    ? readingOf(lines, named, true)
+    : isTsv
+    ? tabReading(lines, path)
+    : detect(lines, path);
   checkNoTitle(reading, path);
   const { delimiter, titleCount } = reading;
   const aboveCount = titleCount + Number(declared !== undefined);
@@ -106,6 +110,19 @@ function detect(lines: readonly string[], path: string): Reading {
   );
 }
 
+/** A table with another separator would pass as a single column. */
+function tabReading(lines: readonly string[], path: string): Reading {
+  const reading = readingOf(lines, "\t", true);
+  const other = reading.height === 0 &&
+    SEPARATORS.find((each) =>
+      startsTable(readingOf(lines, each, false).rows, false)
+    );
+  if (!other) return reading;
+  throw new RecordError(
+    `${path}: its header has no tab, and its cells may be separated by '${other}'; name the separator, as in --delimiter '${other}', or '\\t' for one column`,
+  );
+}
+
 function readingOf(
   lines: readonly string[],
   delimiter: string,
@@ -141,17 +158,20 @@ function startsTable(rows: Reading["rows"], isNamed: boolean): boolean {
     );
 }
 
-/** A padded title that was not skipped would become the header, and the header a row. */
+/** A padded title that was not skipped, or a row of group names, would become the header, and the header a row. */
 function checkNoTitle(
   { rows: [header, ...below] }: Reading,
   path: string,
 ): void {
-  if (
-    header !== null && header.length > 1 && isTitle(header) &&
-    !below.every(isTitle)
-  ) {
+  if (header === null) return;
+  if (header.length > 1 && isTitle(header) && !below.every(isTitle)) {
     throw new RecordError(
       `${path}: the first line has only one name, so it may be a title; remove it, or name each column`,
+    );
+  }
+  if (header.includes("", 1) && startsTable(below, true)) {
+    throw new RecordError(
+      `${path}: the header lacks names that the next row has, so it may span two rows; keep one row that names each column`,
     );
   }
 }

@@ -92,11 +92,11 @@ export async function openFile(
   }
   const open = () => fileChunks(readAt);
   if (isCsvPath(path)) return await csvStream(open, path, inference);
-  // A JSON array, or objects that span several lines.
-  const rowEnd =
-    /^\s*(\[\s*(\{|\]\s*$)|\{\s*[\r\n])/.test(await firstText(open(), path))
-      ? objectEnd
-      : lineEnd;
+  const text = await firstText(open(), path);
+  // A JSON array, or objects that span several lines. A .json file may have a comment above them.
+  const hasObjects = /^\s*(\[\s*(\{|\]\s*$)|\{\s*[\r\n])/.test(text) ||
+    /\.json(\.gz)?$/i.test(path) && /^(\[\s*\{|\{$)/m.test(text);
+  const rowEnd = hasObjects ? objectEnd : lineEnd;
   return await inferred(
     path,
     () => textRows(open(), path, rowEnd),
@@ -143,11 +143,7 @@ async function csvStream(
   { prefix, delimiter }: Inference,
 ): Promise<FileStream> {
   const isTsv = /\.tsv(\.gz)?$/i.test(path);
-  const file = await openCsv(
-    open,
-    path,
-    delimiter ?? (isTsv ? "\t" : undefined),
-  );
+  const file = await openCsv(open, path, delimiter, isTsv);
   const records = () => file.rows();
   const { source, notes } = await inferCsv(
     path,

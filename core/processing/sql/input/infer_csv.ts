@@ -7,7 +7,7 @@ import { familiarRows } from "./familiar_rows.ts";
 import { NumberPoints } from "./number_points.ts";
 import { RUN_ROW_COUNT, type Runs } from "./text_rows.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
-import { ColumnNumbers } from "./inference_notes.ts";
+import { ColumnNumbers, type StrayText } from "./inference_notes.ts";
 import { integerType, widerNumber } from "./infer_columns.ts";
 import { none } from "../formats/none.ts";
 import { NEW_TOPIC, type Source } from "../plan/source.ts";
@@ -30,6 +30,8 @@ export interface InferredCsv {
   readonly notes: readonly string[];
   /** For each column, its first number whose point may separate thousands, with its place. */
   readonly ambiguousCells: readonly (string | null)[];
+  /** For each column, the text that keeps it from being a column of numbers. */
+  readonly strayTexts: readonly (StrayText | null)[];
   /** Whether the header looks like a row. */
   readonly isHeaderData: boolean;
 }
@@ -147,6 +149,7 @@ export async function inferCsv(
   return {
     source,
     ambiguousCells,
+    strayTexts: numbers.map((each) => each.strayText),
     isHeaderData,
     notes: [
       ...isHeaderData

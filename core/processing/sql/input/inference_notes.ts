@@ -45,12 +45,20 @@ export function exceedsDouble(
   return false;
 }
 
+/** The text in a column that otherwise has numbers. */
+export interface StrayText {
+  /** The first such value, with its place. */
+  readonly first: string;
+  readonly isOnlyOne: boolean;
+}
+
 /** The numbers of one column. Each entry describes the first value of its kind. */
 export class ColumnNumbers {
   numberCount = 0;
   #textCount = 0;
   #firstText: string | null = null;
   #isFormatted = false;
+  #isCode = false;
   #longInteger: string | null = null;
   #longFraction: string | null = null;
 
@@ -59,6 +67,15 @@ export class ColumnNumbers {
   /** Whether the column is so clearly text that further values need not be added. */
   get isText(): boolean {
     return this.#textCount > TEXT_COUNT_MAX + this.numberCount;
+  }
+
+  /** `null` also for a column of codes or phone numbers, such as 007. */
+  get strayText(): StrayText | null {
+    const first = this.#firstText, count = this.#textCount;
+    const areNumbers = this.numberCount > count;
+    return first === null || this.#isCode || !areNumbers && !this.#isFormatted
+      ? null
+      : { first, isOnlyOne: areNumbers && count === 1 };
   }
 
   #describe(text: string, record: TopicRecord): string {
@@ -72,6 +89,7 @@ export class ColumnNumbers {
     if (this.#textCount++ > 0) return;
     this.#firstText = this.#describe(text, record);
     this.#isFormatted = FORMATTED_NUMBER.test(text);
+    this.#isCode = /^\+?\d+$/.test(text);
   }
 
   add(text: string, record: TopicRecord): void {
