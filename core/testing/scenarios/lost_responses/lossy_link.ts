@@ -37,7 +37,9 @@ const VALIDATING_KEYS: ReadonlySet<number> = new Set([
   apiKeys.AlterConfigs,
   apiKeys.CreatePartitions,
   apiKeys.CreateTopics,
+  apiKeys.EraseRecords,
   apiKeys.IncrementalAlterConfigs,
+  apiKeys.PurgeSetAsideLogs,
 ]);
 
 const ZOOKEEPER_PORT = 2181;

@@ -20,10 +20,6 @@ export const eraseRecordsRequest = message({
     topicId: "uuid",
     /** From an earlier response; 0 starts a job. */
     jobId: "int64",
-    /** Only counts the records that the replicas have. */
-    validateOnly: "bool",
-    /** With `validateOnly`: the records were erased, so tiered storage may have their segments by now. */
-    isRecheck: "bool",
     partitions: {
       array: {
         partitionIndex: "int32",
@@ -33,6 +29,10 @@ export const eraseRecordsRequest = message({
         listed: "bytes",
       },
     },
+    /** With `validateOnly`: the records were erased, so tiered storage may have their segments by now. */
+    isRecheck: "bool",
+    /** Only counts the records that the replicas have. */
+    validateOnly: "bool",
   },
 });
 
