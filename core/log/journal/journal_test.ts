@@ -362,6 +362,34 @@ Deno.test("an invalid round that overlapped the last one is a torn write", async
   });
 });
 
+Deno.test("an erasure overwrites rounds that are in flight, and keeps their records in the segments", async () => {
+  const scene = new Scene({}, true);
+  await scene.cutAfter(async () => {
+    const { disk } = scene.sim;
+    const events: string[] = [];
+    disk.syncDelayMs = 1000;
+    const slow = scene.append(0, "second").then(() => events.push("slow"));
+    await scene.wait(1);
+    disk.syncDelayMs = 2;
+    const fast = scene.append(1, "second").then(() => events.push("fast"));
+    await scene.wait(1);
+    ok(scene.journalHolds("second"));
+    await scene.dirs.directories[0].removeCopies("t");
+    deepEqual(events, ["slow", "fast"]);
+    await Promise.all([slow, fast]);
+    // These reuse the buffers of both rounds.
+    for (const value of ["x", "y", "z"]) await scene.append(2, value);
+  });
+  ok(!scene.journalHolds("second"));
+  await scene.run(() => {
+    deepEqual([0, 1, 2].map((each) => scene.values(each)), [
+      ["first", "second"],
+      ["first", "second"],
+      ["first", "x", "y", "z"],
+    ]);
+  });
+});
+
 Deno.test("a replay does not trust a recovery point that is ahead of the log", async () => {
   const scene = new Scene();
   await scene.cutAfter(async () => {
