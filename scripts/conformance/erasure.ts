@@ -116,6 +116,7 @@ async function eraseUnderLoad(): Promise<void> {
   isWriting = false;
   await writing;
   await reading;
+  await consumer.commitSync();
   await Promise.all([producer.close(), consumer.close()]);
   deepEqual(read.sort((a, b) => a - b), [...Array(sentCount).keys()]);
   const lagOf = async (group: string): Promise<number> =>

@@ -68,13 +68,14 @@ async function readSource({ topic, partition, offset, count }) {
       for (const record of batch.records) {
         const at = batch.firstOffset + BigInt(record.offsetDelta);
         if (at < next) continue;
-        next = at + 1n;
         records.push(readRecord({
           ...record,
           offset: at,
           timestamp: batch.firstTimestamp + record.timestampDelta,
         }));
       }
+      // As its MessagesStream does: a batch's last records may be compacted or erased.
+      next = batch.firstOffset + BigInt(batch.lastOffsetDelta) + 1n;
     }
   }
   return records.slice(0, count);
