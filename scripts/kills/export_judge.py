@@ -19,7 +19,7 @@ duckdb.sql(f"""
     from {reader}('{folder}/*', filename = true)""")
 found = duckdb.sql("""
     select count(*), count(distinct id), count(distinct ("partition", "offset")), min(id), max(id)
-    from records""").fetchone()
+    from records""").fetchall()[0]
 assert found == (count, count, count, 0, count - 1), f"rows, ids, offsets, first id, last id: {found}"
 files = duckdb.sql("""
     select filename, min("partition"), min("offset"), max("offset") from records group by filename""").fetchall()
