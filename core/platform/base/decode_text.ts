@@ -60,6 +60,28 @@ export function utf8Chunks(read: ReadChunk): ReadChunk {
   });
 }
 
+/** Decodes the chunks of a UTF-8 stream; `null` ends it. The function throws an `EncodingError`. */
+export function utf8Decoder(): (chunk: Uint8Array | null) => string {
+  const decoder = new TextDecoder("utf-8", { fatal: true });
+  let line = 1;
+  return (chunk) => {
+    try {
+      const text = decoder.decode(chunk ?? undefined, {
+        stream: chunk !== null,
+      });
+      line += text.split("\n").length - 1;
+      return text;
+    } catch {
+      throw chunk === null
+        ? new EncodingError(
+          "expected UTF-8 text, but it ends inside a character",
+          line,
+        )
+        : encodingError(chunk, "utf-8", line);
+    }
+  };
+}
+
 /** @throws {EncodingError} */
 export function checkUtf8(bytes: Uint8Array, firstLine = 1): void {
   if (!isUtf8(bytes)) throw encodingError(bytes, "utf-8", firstLine);

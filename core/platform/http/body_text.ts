@@ -1,6 +1,7 @@
 // Reads HTTP bodies as text, whole or by lines, always with a size limit.
 
 import { concatBytes, decodeUtf8Lossy } from "../base/bytes.ts";
+import { utf8Decoder } from "../base/decode_text.ts";
 
 const BYTES_MAX = 16 * 1024 * 1024;
 
@@ -10,9 +11,11 @@ export class TooLongError extends Error {
   }
 }
 
+/** @param decode The default suits a response, which may be a proxy's error page in any encoding. */
 export async function bodyText(
   body: AsyncIterable<Uint8Array>,
   bytesMax: number = BYTES_MAX,
+  decode: (bytes: Uint8Array) => string = decodeUtf8Lossy,
 ): Promise<string> {
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
@@ -21,20 +24,21 @@ export async function bodyText(
     sizeBytes += chunk.length;
     if (sizeBytes > bytesMax) throw new TooLongError(bytesMax);
   }
-  return decodeUtf8Lossy(concatBytes(chunks));
+  return decode(concatBytes(chunks));
 }
 
-/** Yields the lines that arrived together, without empty ones. */
+/** Yields the lines that arrived together, without empty ones. @throws {EncodingError} */
 export async function* bodyLines(
   body: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<string[]> {
-  const decoder = new TextDecoder();
+  const decode = utf8Decoder();
   let rest = "";
   for await (const chunk of body) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+    const lines = (rest + decode(chunk)).split("\n");
     rest = lines.pop()!;
     yield lines.filter((line) => line.trim() !== "");
     if (rest.length > BYTES_MAX) throw new TooLongError();
   }
+  rest += decode(null);
   if (rest.trim() !== "") yield [rest];
 }

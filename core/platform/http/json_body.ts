@@ -1,5 +1,6 @@
 // Reads the JSON body of a request within limits that bound the cost of parsing it.
 
+import { decodeText } from "../base/decode_text.ts";
 import { MIB } from "../base/units.ts";
 import { bodyText, TooLongError } from "./body_text.ts";
 
@@ -20,11 +21,14 @@ const [
   CLOSE_OBJECT,
 ] = Array.from('"\\,[]{}', (each) => each.charCodeAt(0));
 
-/** @throws {TooLongError} If the body exceeds a limit. Its syntax is not checked. */
+/**
+ * @throws {TooLongError} If the body exceeds a limit. Its syntax is not checked.
+ * @throws {EncodingError}
+ */
 export async function jsonBodyText(
   body: AsyncIterable<Uint8Array>,
 ): Promise<string> {
-  const text = await bodyText(body, JSON_BODY_LIMITS.sizeBytes);
+  const text = await bodyText(body, JSON_BODY_LIMITS.sizeBytes, decodeText);
   checkJsonShape(text);
   return text;
 }

@@ -1,5 +1,13 @@
-import { doesNotThrow, equal, rejects, throws } from "node:assert/strict";
+import {
+  deepEqual,
+  doesNotThrow,
+  equal,
+  rejects,
+  throws,
+} from "node:assert/strict";
 import fc from "fast-check";
+import { encodeLatin1 } from "../base/bytes.ts";
+import { bodyLines } from "./body_text.ts";
 import { checkJsonShape, JSON_BODY_LIMITS, jsonBodyText } from "./json_body.ts";
 
 const nested = (depth: number, inner = "") =>
@@ -24,6 +32,18 @@ Deno.test("a JSON body is limited in size and in the number of values", async ()
     read(`[${"{},".repeat(10_000)}{}]`),
     /more than 20000 JSON values/,
   );
+});
+
+Deno.test("a body in another encoding is rejected with its line", async () => {
+  const body = (...chunks: string[]) =>
+    ReadableStream.from(chunks.map((each) => encodeLatin1(each)));
+  const lines = (...chunks: string[]) =>
+    Array.fromAsync(bodyLines(body(...chunks)));
+  const error = { name: "EncodingError", line: 2 };
+  await rejects(jsonBodyText(body('{\n"a":"Zoë"}')), error);
+  await rejects(lines("{}\n", '{"a":"Zoë"}\n'), error);
+  await rejects(lines("{}\n\xc3"), error);
+  deepEqual((await lines("Zo\xc3", "\xab\n")).flat(), ["Zoë"]);
 });
 
 Deno.test("the nesting limit is exact, whatever the strings contain", () => {

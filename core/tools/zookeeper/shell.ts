@@ -6,6 +6,7 @@ import {
   EnsembleUnreachableError,
   type ZooKeeperClient,
 } from "../../client/zookeeper/zookeeper_client.ts";
+import { EncodingError, utf8Decoder } from "../../platform/base/decode_text.ts";
 import { KIB, MIB } from "../../platform/base/units.ts";
 import type { ZnodeWatcher } from "../../platform/coordination/znode_client.ts";
 import { ZkError } from "../../platform/wire/zookeeper/errors.ts";
@@ -171,7 +172,17 @@ function parseCall(
 async function* readCommands(
   { process, interrupted, out }: CommandContext,
 ): AsyncGenerator<string[]> {
-  const decoder = new TextDecoder();
+  const decoder = utf8Decoder();
+  const decode = (bytes: Uint8Array | null): string => {
+    try {
+      return decoder(bytes);
+    } catch (error) {
+      if (!(error instanceof EncodingError)) throw error;
+      throw new UsageError(
+        `standard input: line ${error.line}: ${error.message}`,
+      );
+    }
+  };
   const chunk = new Uint8Array(64 * KIB);
   let rest = "";
   for (;;) {
@@ -181,8 +192,8 @@ async function* readCommands(
     const size = await process.readStdin(chunk);
     // A truncated last line could name the parent of the intended path.
     if (interrupted.aborted) throw new ExitError(ExitCode.INTERRUPTED);
-    if (size === null) return yield splitWords(rest);
-    const lines = decoder.decode(chunk.subarray(0, size), { stream: true })
+    if (size === null) return yield splitWords(rest + decode(null));
+    const lines = decode(chunk.subarray(0, size))
       .split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop()!;

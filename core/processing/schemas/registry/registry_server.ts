@@ -18,6 +18,7 @@ import {
 import type { LogRegistry } from "./log_registry.ts";
 import { REGISTRY_TYPE, SCHEMAS_TOPIC } from "./registry.ts";
 import { RegistryError } from "./registry_rules.ts";
+import { EncodingError } from "../../../platform/base/decode_text.ts";
 import { jsonBodyText } from "../../../platform/http/json_body.ts";
 import {
   auditChange,
@@ -225,7 +226,7 @@ export function errorCodeOf(error: unknown): number {
     errorName?: string;
   };
   if (typeof code === "number" && code >= 40000) return code;
-  if (error instanceof URIError) return 40000;
+  if (error instanceof URIError || error instanceof EncodingError) return 40000;
   if (error instanceof TooLongError) return 41300;
   if (errorName === "REQUEST_TIMED_OUT") return 50002;
   return errorName.endsWith("AUTHORIZATION_FAILED") ? 40301 : 50001;

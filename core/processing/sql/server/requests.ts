@@ -12,6 +12,7 @@ import { REGISTRY_TYPE } from "../../schemas/registry/registry.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Engine } from "./engine.ts";
 import type { Entity } from "./entities.ts";
+import { EncodingError } from "../../../platform/base/decode_text.ts";
 import { jsonBodyText } from "../../../platform/http/json_body.ts";
 import type { Series } from "../../../platform/monitor/prometheus.ts";
 
@@ -76,7 +77,7 @@ export class RequestError extends Error {
 function codeOf(error: unknown): number {
   if (error instanceof RequestError) return error.code;
   if (error instanceof SqlError || error instanceof RecordError) return 40001;
-  if (error instanceof URIError) return 40000;
+  if (error instanceof URIError || error instanceof EncodingError) return 40000;
   if (error instanceof AssertionFailure) return 41700;
   if (error instanceof TooLongError) return 41300;
   const { errorName = "" } = error as { errorName?: string };
