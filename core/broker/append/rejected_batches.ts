@@ -8,17 +8,22 @@
 // Kafka 4.5 requires sequence number 0 in an empty log instead. That is a fatal error for a
 // librdkafka producer whose topic was recreated. The rule here costs at most one retry for
 // each rejected batch.
+//
+// From a producer that it knows, a partition rejects that batch as out of order. librdkafka then
+// starts a new epoch and sends all unacknowledged records again, also those that were stored
+// before a crash. So the batch gets a retriable error, if the one before it did.
 
 import {
   BATCH_HEADER_BYTES,
   batchBaseSequence,
+  batchIsTransactional,
   batchMagic,
   batchProducerEpoch,
   batchProducerId,
   batchRecordCount,
 } from "../../platform/record/batch_header.ts";
 import { sequenceAfter } from "../../platform/record/sequence.ts";
-import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { topicNameProblem } from "../../replication/metadata/topic_name.ts";
 
 /** Bounds the memory. Only a batch that is already in flight needs an entry. */
@@ -35,39 +40,78 @@ interface Leader {
 }
 
 export class RejectedBatches {
-  /** The keys of the batches that follow a rejected one, oldest first. */
-  readonly #followers = new Set<string>();
+  /** The keys of the batches that follow a rejected one, oldest first, and whether that one will be retried. */
+  readonly #followers = new Map<string, boolean>();
 
   /** @param topic The name, or the id if this broker does not know the topic yet. */
-  add(topic: string, partition: number, records: Uint8Array | null): void {
+  add(
+    topic: string,
+    partition: number,
+    records: Uint8Array | null,
+    error: unknown,
+  ): void {
     if (!hasSequence(records) || topicNameProblem(topic) !== null) return;
     const next = sequenceAfter(
       batchBaseSequence(records),
       batchRecordCount(records),
     );
     const followers = this.#followers;
-    followers.add(keyOf(topic, partition, records, next));
+    followers.set(
+      keyOf(topic, partition, records, next),
+      error instanceof KafkaError && error.retriable,
+    );
     if (followers.size > ENTRIES_MAX) {
-      followers.delete(followers.values().next().value!);
+      followers.delete(followers.keys().next().value!);
     }
   }
 
   /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER, which every producer retries in order. */
   checkOrder(leader: Leader, records: Uint8Array | null): void {
     if (this.#followers.size === 0 || !hasSequence(records)) return;
-    const producerId = batchProducerId(records);
-    if (leader.log?.producers.has(producerId)) return;
-    const { topic, topicId, partition } = leader;
-    const sequence = batchBaseSequence(records);
-    const matches = [topic, topicId].filter((each) =>
-      this.#followers.delete(keyOf(each, partition, records, sequence))
-    );
-    if (matches.length === 0) return;
-    throw new KafkaError(
-      "NOT_LEADER_OR_FOLLOWER",
-      `The previous batch of producer ${producerId} for ${topic}-${partition} was rejected; retry both in order.`,
-    );
+    if (leader.log?.producers.has(batchProducerId(records))) return;
+    if (this.#take(leader, records).length > 0) {
+      throw retryBoth(leader, records);
+    }
   }
+
+  /** @returns The error for the producer, in place of the one with which the leader has rejected a batch. */
+  errorFor(
+    leader: Leader,
+    records: Uint8Array | null,
+    error: unknown,
+  ): unknown {
+    const isGap = error instanceof KafkaError &&
+      error.code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    // A transaction is aborted instead, which leaves no duplicate.
+    if (!isGap || !hasSequence(records) || batchIsTransactional(records)) {
+      return error;
+    }
+    return this.#take(leader, records).includes(true)
+      ? retryBoth(leader, records)
+      : error;
+  }
+
+  /** Removes a batch's entries, and returns their values. */
+  #take({ topic, topicId, partition }: Leader, records: Uint8Array): boolean[] {
+    return [topic, topicId].flatMap((each) => {
+      const key = keyOf(each, partition, records, batchBaseSequence(records));
+      const value = this.#followers.get(key);
+      this.#followers.delete(key);
+      return value ?? [];
+    });
+  }
+}
+
+function retryBoth(
+  { topic, partition }: Leader,
+  records: Uint8Array,
+): KafkaError {
+  return new KafkaError(
+    "NOT_LEADER_OR_FOLLOWER",
+    `The previous batch of producer ${
+      batchProducerId(records)
+    } for ${topic}-${partition} was rejected; retry both in order.`,
+  );
 }
 
 /** The records need not be valid. */

@@ -143,12 +143,13 @@ export const produce = serve(produceRequest, produceResponse, {
   },
   failure: (failure, request, context) => {
     if (request === null || request.acks === ACKS_NONE) return null;
+    const error = KafkaError.ofCode(failure.errorCode, failure.errorMessage);
+    const { rejected } = context.broker.admission;
     for (const { name, partitionData } of request.topicData) {
       for (const { index, records } of partitionData) {
-        context.broker.admission.rejected.add(nameOrId(name), index, records);
+        rejected.add(nameOrId(name), index, records, error);
       }
     }
-    const error = KafkaError.ofCode(failure.errorCode, failure.errorMessage);
     return respond(context, rejectAll(request, error));
   },
 });
@@ -458,11 +459,16 @@ function appendOne(
     options.noted?.noteKeys(appended);
     countAppended(broker.metrics, topic, records ?? NO_RECORDS, appended);
     return { kind: "appended", partition, appended };
-  } catch (error) {
+  } catch (cause) {
+    const { rejected } = broker.admission;
+    const partition = broker.partitions.find(topic, index);
+    const error = partition === undefined
+      ? cause
+      : rejected.errorFor(partition, records, cause);
     if (!(error instanceof KafkaError && UNVERIFIED.has(error.code))) {
-      broker.admission.rejected.add(nameOrId(topic), index, records);
+      rejected.add(nameOrId(topic), index, records, error);
     }
-    if (broker.partitions.find(topic, index) !== undefined) {
+    if (partition !== undefined) {
       countRejected(broker.metrics, topic, records ?? NO_RECORDS, error);
     }
     return { kind: "refused", error };

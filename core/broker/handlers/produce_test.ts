@@ -530,6 +530,26 @@ Deno.test("Produce does not let a producer's later batches overtake a rejected o
   });
 });
 
+Deno.test("Produce reports no gap when the ISR recovers between a producer's requests", async () => {
+  await withBroker(async ({ broker, client }) => {
+    const send = async (sequence: number): Promise<number> =>
+      (await produceOne(client, "t", sequenced(sequence))).errorCode;
+    const partition = broker.broker.partitions.get("t", 0);
+    const setReplicas = (replicas: number[]): unknown =>
+      partition.update({ ...partition.leadership, replicas }, partition.log);
+    strictEqual(await send(0), ErrorCode.NONE);
+    setReplicas([1, 2]);
+    strictEqual(await send(0), ErrorCode.NOT_ENOUGH_REPLICAS);
+    strictEqual(await send(1), ErrorCode.NOT_ENOUGH_REPLICAS);
+    setReplicas([1]);
+    strictEqual(await send(2), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    strictEqual(await send(3), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    for (const sequence of [0, 1, 2, 3]) strictEqual(await send(sequence), 0);
+    strictEqual(partition.log!.logEndOffset, 4);
+    strictEqual(await send(9), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+  }, { "min.insync.replicas": 2 });
+});
+
 Deno.test("Produce accepts the retry of a batch whose predecessor the producer has given up", async () => {
   await withBroker(async ({ broker, client }) => {
     await produceOne(client, "new", sequenced(0));
