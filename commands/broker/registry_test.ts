@@ -140,9 +140,12 @@ Deno.test("the registry of a secured broker", async ({ step }) => {
       const all = await inConsole("consume", ["orders"], { flags });
       match(all, /an order[^]*id\\":2[^]*id\\":5/);
       match(all, /left 1 keys or values undecoded.*no schema 99/);
-      const found = await inConsole("consume", ["orders"], {
-        flags: { ...flags, where: "value.id > 2" },
-      });
+      const search = (start: string): Promise<string> =>
+        inConsole("consume", ["orders"], {
+          flags: { ...flags, where: "value.id > 2", "from-offset": start },
+        });
+      match(await search("0"), /no schema 99.*the search needs its schema/);
+      const found = await search("3");
       deepEqual(found.match(/"offset":\d+/g), ['"offset":3']);
     });
   } finally {
