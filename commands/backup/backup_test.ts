@@ -455,6 +455,16 @@ for (
   });
 }
 
+test("a restore's --config takes units", async ({ a, b }) => {
+  await a.write("t", ["x"]);
+  await a.kq(CREATE);
+  await b.kq(`${RESTORE} --config retention.ms=30d`);
+  match(
+    JSON.stringify(await b.kq("config get topic t retention.ms")),
+    /2592000000/,
+  );
+});
+
 test("group settings are restored, and replaced only with --overwrite", async ({ a, b }) => {
   const limit = "share.delivery.count.limit";
   const settings = async (site: SimSite) =>

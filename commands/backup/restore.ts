@@ -1,6 +1,7 @@
 // kq backup restore
 
 import { selectingFlag } from "../../core/tools/topics/unfinished_restores.ts";
+import { configItems } from "../../core/tools/configs/config_items.ts";
 import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { confirmHarms } from "../../core/tools/cli/harm.ts";
@@ -159,7 +160,7 @@ export default command({
     const untilMs = untilOf(flags, context.host.clock.wallMs());
     const isWanted = topicFilter(flags);
     const configs = Object.fromEntries(
-      parseKeyValues("--config", flags.config),
+      parseKeyValues("--config", flags.config.flatMap(configItems)),
     );
     const rate = rateLimitOf(context, flags.rate);
     const isWhole = flags.topic.length + flags.rename.length === 0 &&
