@@ -146,6 +146,13 @@ const ROWS: readonly Row[] = [
   },
   {
     ...SKIPS,
+    harmful:
+      "offset reset $T --topic $T --to-datetime 2172-01-01T00:00 --execute",
+    harmless:
+      "offset reset $T --topic $T --to-datetime 2001-01-01T00:00 --execute",
+  },
+  {
+    ...SKIPS,
     harmful: "offset seek $T $T 550 --execute",
     harmless: "offset seek $T $T -3 --execute",
   },

@@ -84,7 +84,7 @@ export default command({
     force: {
       kind: "switch",
       doc:
-        "As --live, and continue even if an offset that is negative or beyond the end skips unread records",
+        "As --live, and continue even if an offset that is negative, beyond the end or in the future skips unread records",
     },
     ...outputFlags,
     ...connectionFlags,

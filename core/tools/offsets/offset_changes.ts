@@ -55,7 +55,7 @@ export const changeFlags = {
   force: {
     kind: "switch",
     doc:
-      "Continue even if an offset that is negative or beyond the end skips unread records",
+      "Continue even if an offset that is negative, beyond the end or in the future skips unread records",
   },
   share: {
     kind: "switch",
@@ -147,12 +147,10 @@ function skipHarms(
   { note }: CommandContext,
   changes: readonly OffsetChange[],
 ): Harm[] {
-  const skipping = changes.filter(({ skippedCount }) => skippedCount);
+  const skipping = changes.filter(({ skipped }) => skipped);
   if (skipping.length === 0) return [];
-  const count = sum(skipping.map(({ skippedCount }) => skippedCount!));
-  const cause = skipping[0].wanted === skipping[0].new
-    ? "a negative offset counts back from the end"
-    : "the offset is beyond the end";
+  const count = sum(skipping.map(({ skipped }) => skipped!.count));
+  const { cause } = skipping[0].skipped!;
   note(
     `warning: ${nameList(skipping.map(label))}: ${cause}, so the group skips ${
       recordCount(count)

@@ -11,6 +11,7 @@ import type { Admin } from "../../client/admin.ts";
 import { inOrder } from "../../client/group/consumer_protocol.ts";
 import { exactOffset } from "../../client/group/group_offsets.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { groupPositions } from "../groups/group_positions.ts";
 import { type Bounds, boundsOf } from "../groups/groups.ts";
@@ -49,8 +50,8 @@ export interface OffsetChange extends TopicPartition {
   /** The resulting offset; `null` on failure. */
   readonly new: Int64 | null;
   readonly newMetadata?: string;
-  /** The unread offsets that the group skips because the target is negative or beyond the end. */
-  readonly skippedCount?: number;
+  /** The unread offsets that the group skips because the target is negative, beyond the end or in the future. */
+  readonly skipped?: { readonly count: number; readonly cause: string };
   /** The partition's start and end offsets, if the plan has read them. */
   readonly range?: { readonly start: number; readonly end: number };
   readonly error: Error | null;
@@ -113,6 +114,7 @@ export async function planOffsets(
     boundsOf(admin, unique),
     offsetsAtTime(admin, unique, target),
   ]);
+  const nowMs = admin.cluster.host.clock.wallMs();
   return places.map((place): OffsetChange => {
     const limits = bounds.get(partitionKey(place))!;
     if (limits.start === null || limits.end === null) {
@@ -136,21 +138,39 @@ export async function planOffsets(
       : wanted > limits.end
       ? limits.end
       : Number(wanted);
-    // The user has named the direction of a shift.
-    const isSuspect = target.kind !== "shift" && wanted > limits.end ||
-      target.kind === "expression" && target.expression.kind === "beforeEnd";
-    const skippedCount = isSuspect && place.old !== null
+    const cause = suspectCause(target, wanted > limits.end, nowMs);
+    const count = cause !== null && place.old !== null
       ? offset - Math.max(Number(place.old), limits.start)
       : 0;
     return {
       ...place,
       wanted,
       new: offset,
-      ...skippedCount > 0 && { skippedCount },
+      ...count > 0 && { skipped: { count, cause: cause! } },
       range: { start: limits.start, end: limits.end },
       error: null,
     };
   });
+}
+
+/** Why a target may be a slip that moves a group forward; `null` if it is none. */
+function suspectCause(
+  target: OffsetTarget,
+  isBeyondEnd: boolean,
+  nowMs: number,
+): string | null {
+  // The user has named the direction of a shift.
+  if (target.kind === "shift") return null;
+  if (isBeyondEnd) return "the offset is beyond the end";
+  if (target.kind !== "expression") return null;
+  const { expression } = target;
+  if (expression.kind === "beforeEnd") {
+    return "a negative offset counts back from the end";
+  }
+  return expression.kind === "time" &&
+      expression.timestampMs > nowMs + MINUTE_MS
+    ? "the time is in the future"
+    : null;
 }
 
 function partitionError(
