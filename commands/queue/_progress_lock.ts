@@ -85,7 +85,7 @@ export class ProgressLock {
     const deadlineMs = clock.monotonicMs() + waitMs;
     const busy = `another redrive is using group ${this.#group}`;
     for (let attempt = 1; !interrupted.aborted; attempt++) {
-      await this.#rejectConsumers();
+      await this.#rejectOtherUses();
       const failure = await this.#join();
       if (failure === null) return;
       if (!hasName(failure, "INCONSISTENT_GROUP_PROTOCOL")) throw failure;
@@ -130,21 +130,27 @@ export class ProgressLock {
     this.#member.close();
   }
 
-  /** A group with the KIP-848 protocol would accept the join, and so let the redrive move its offsets. */
-  async #rejectConsumers(): Promise<void> {
+  /**
+   * A group with the KIP-848 protocol would accept the join, and so let the redrive move its
+   * offsets. A share group rejects the join with the same error as a lock that is held.
+   */
+  async #rejectOtherUses(): Promise<void> {
     // If this fails, so does the join.
     const [{ value }] = await new Admin(this.#cluster).describeGroups([
       this.#group,
     ]);
+    const rejection = (reason: string) =>
+      new ExitError(
+        ExitCode.REFUSED,
+        `cannot record the progress in group ${this.#group}: ${reason}; choose another with --progress-group`,
+      );
+    if (value?.type === "share") throw rejection("it is a share group");
     if (!value?.members.length) return;
     // A classic group has no assignor during a rebalance.
     const { epoch, assignor } = value;
     if (epoch === null && assignor === "") return;
     if (assignor.startsWith(ASSIGNOR_PREFIX)) return;
-    throw new ExitError(
-      ExitCode.REFUSED,
-      `cannot record the progress in group ${this.#group}: it has running consumers; choose another with --progress-group`,
-    );
+    throw rejection("it has running consumers");
   }
 
   /** @returns `null` once this is the group's only member. */
