@@ -9,6 +9,7 @@ import {
   type CallFlags,
   wordsOf,
 } from "../../../platform/base/command_call.ts";
+import { passwordJaasLine } from "../../../platform/security/sasl/jaas_logins.ts";
 import { type HttpUser, takesTokens } from "../../auth/http_users.ts";
 import { type Job, TOKEN_PATH } from "./runner_orders.ts";
 import { USES_SCHEMAS } from "./call.ts";
@@ -106,8 +107,8 @@ function trustKeys({ securityProtocol, config }: WayIn): string[] {
 function loginKeys({ name, way, secret }: HttpUser): string[] {
   return [
     `sasl.mechanism=${way.mechanism}`,
-    ...takesTokens(way)
-      ? [`sasl.oauthbearer.token.endpoint.url=file://${TOKEN_PATH}`]
-      : [`sasl.username=${name}`, `sasl.password=${secret.reveal()}`],
+    takesTokens(way)
+      ? `sasl.oauthbearer.token.endpoint.url=file://${TOKEN_PATH}`
+      : `sasl.jaas.config=${passwordJaasLine(way.mechanism, name, secret)}`,
   ];
 }

@@ -9,7 +9,7 @@
 import { ConfigError } from "../../config/config_error.ts";
 import { listenerPrefix } from "../../config/broker/listener_prefix.ts";
 import { Secret } from "../../config/secret.ts";
-import { type JaasEntry, parseJaasLine } from "./jaas.ts";
+import { type JaasEntry, jaasLine, parseJaasLine } from "./jaas.ts";
 import type { PlainUsers } from "./plain.ts";
 
 /** Sections of a JAAS file by name. */
@@ -26,6 +26,18 @@ const MODULES: { readonly [mechanism: string]: string } = {
 };
 const SECTION = "KafkaServer";
 const USER_PREFIX = "user_";
+
+/** A client's `sasl.jaas.config`. Unlike `sasl.password`, it keeps the spaces around a password. */
+export function passwordJaasLine(
+  mechanism: string,
+  user: string,
+  password: Secret,
+): string {
+  return jaasLine({
+    module: MODULES[mechanism],
+    options: new Map([["username", user], ["password", password.reveal()]]),
+  });
+}
 
 /** The name of a listener's JAAS setting for a mechanism. */
 export function jaasKey(listener: string, mechanism: string): string {
