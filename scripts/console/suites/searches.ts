@@ -209,7 +209,7 @@ async function undecodedRecords({ tab, shop }: ShopScene): Promise<void> {
   await shop.kq("topic create refunds refunds-again --replica-assignment 1");
   const schema =
     '{"type":"record","name":"R","fields":[{"name":"id","type":"long"}]}';
-  await shop.kq("schema register refunds-value - --type avro", schema);
+  await shop.kq("schema register refunds-value - --type AVRO", schema);
   await shop.kq("produce refunds --encode value", '{"id":1}\n{"id":77}\n');
   // A search decodes, also if the list does not.
   await tab.go("messages?topic=refunds&decode=no&where=value.id==77");
