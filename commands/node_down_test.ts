@@ -24,7 +24,7 @@ const OTHER_CLUSTER =
 
 /** These report on all brokers or replicas, or act on the stopped node. */
 const NEEDS_ALL_NODES =
-  /^(doctor|wait cluster|cluster (events|health|restart-order)|log (dirs|purge)|kafka-log-dirs.sh|broker (history|reload|catch-up)|compact \$T|election preferred|kafka-leader-election.sh) /;
+  /^(doctor|wait cluster|cluster (events|health|restart-order)|log (dirs|purge)|kafka-log-dirs.sh|broker (history|reload|catch-up)|compact \$T|topic erase|election preferred|kafka-leader-election.sh) /;
 
 class ThreeNodes extends CaseCluster {
   protected readonly bootstrap = "n1:9094,n2:9094,n3:9094";
