@@ -82,6 +82,20 @@ Deno.test("health and doctor report an only replica on a wiped disk, and no new 
     equal((await kq(world, "cluster health")).code, 0);
   }));
 
+Deno.test("wait cluster --healthy prints the lost records, and waits for their acknowledgement", () =>
+  withTopic(async (world, id) => {
+    await world.broker(id).stop();
+    world.host(id).disk.removeTree("/data/logs");
+    const waiting = kq(world, "wait cluster --healthy --for 2m");
+    await sleep(world.zk.host.clock, 15_000);
+    await world.start(id);
+    await sleep(world.zk.host.clock, 15_000);
+    await kq(world, "cluster losses --acknowledge");
+    const { code, stderr } = await waiting;
+    match(stderr, /^waiting: .*\nwaiting: .*t-1 starts again empty/);
+    equal(code, 0);
+  }));
+
 Deno.test("health and doctor name a paused broker, and the true timeout", () =>
   withTopic(async (world, id) => {
     for (const line of ["cluster health", "doctor --only health --only data"]) {
