@@ -112,15 +112,18 @@ Deno.test("after a cluster has grown, health names the topics whose single repli
     };
     await world.start([1]);
     await kq("topic create orders");
+    await kq("topic create payments");
     await kq("topic create scratch -r 1");
     doesNotMatch(await kq("cluster health"), /only one replica/);
     await world.start([2, 3]);
     await world.untilSettled();
     match(
       await kq("cluster health"),
-      /only one replica, .*: orders \(.* --replication-factor 3,/,
+      /only one replica, .*: orders, payments \(.* --replication-factor 3,/,
     );
     await kq("config set topic orders min.insync.replicas=1");
+    match(await kq("cluster health"), /only one replica, .*: payments \(/);
+    await kq("topic alter payments --replication-factor 3");
     doesNotMatch(await kq("cluster health"), /only one replica/);
   });
 });

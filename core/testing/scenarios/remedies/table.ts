@@ -37,6 +37,14 @@ export const TESTED_ELSEWHERE:
       "scripts/conformance/kraft/round_trip.ts",
     ],
     [
+      "cluster_health.ts: kq config set",
+      "core/broker/lifecycle/default_replicas_test.ts",
+    ],
+    [
+      "cluster_health.ts: kq topic alter",
+      "core/broker/lifecycle/default_replicas_test.ts",
+    ],
+    [
       "config_checks.ts: kq cluster restart-order",
       "scripts/kills/rolling_upgrade.ts",
     ],
