@@ -74,7 +74,7 @@ async function recoverStrayLogs(
       `/brokers/topics/lost${below}`
     ),
   );
-  await site.untilHealthy();
+  await site.untilServing();
   await rejects(site.kq("cluster health"), /has set aside \d+ log/);
   await site.run(`cluster recover ${site.file(holder)} --yes`);
   await site.kq("wait topic lost --for 180s");

@@ -14,7 +14,6 @@ import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_co
 import { kraftSettings } from "../../../core/platform/config/broker/kraft_settings.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { eventually } from "../../../core/testing/wait_until.ts";
 import { type Layout, RECORDS, type RecoverySite, THREE } from "./site.ts";
 
 const CLUSTER_ID = "q1Sh-9_ISia_zwGINzRvyQ";
@@ -149,8 +148,7 @@ export class CombinedLayout implements Layout {
     await site.kq("wait cluster --brokers 2 --for 180s");
     this.start(3);
     await site.kq("wait topic newer --for 180s");
-    // Unlike health, this passes in spite of the findings below.
-    await eventually(() => site.kq("cluster restart-order --yes"));
+    await site.untilServing();
     strictEqual(await site.kq("consume newer --until-end"), RECORDS);
     await rejects(site.kq("cluster health"), /has set aside its metadata/);
     await rejects(

@@ -3,6 +3,7 @@
 
 import { match, strictEqual } from "node:assert/strict";
 import { freePorts } from "../../../core/testing/free_ports.ts";
+import { eventually } from "../../../core/testing/wait_until.ts";
 import { kafkaScripts } from "../../../commands/kafka_scripts/mod.ts";
 import { commands } from "../../../commands/mod.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
@@ -102,6 +103,12 @@ export class RecoverySite {
 
   async untilHealthy(brokerCount = 3): Promise<void> {
     await this.kq(`wait cluster --healthy --brokers ${brokerCount} --for 180s`);
+  }
+
+  /** Unlike `untilHealthy`, this passes in spite of lost records and data that is set aside. */
+  async untilServing(): Promise<void> {
+    await this.kq("wait cluster --brokers 3 --for 180s");
+    await eventually(() => this.kq("cluster restart-order --yes"));
   }
 
   async verify(procedure: string, brokerCount = 3): Promise<void> {
