@@ -278,5 +278,8 @@ async function collect<T>(
     isLost = !signal.aborted && error instanceof NoResponseError;
   }
   clearInterval(painting);
+  notes = notes.filter((note) =>
+    !/^waiting: .* has not answered yet$/.test(note)
+  );
   return output();
 }

@@ -162,7 +162,7 @@ export function judgeDataHealth(
   if (cutOff.length > 0) {
     problems.push(
       `no connection to the coordinator on broker ${cutOff.join(", ")}: ` +
-        "no leader can be elected, and a stopped broker cannot start",
+        "no leader can be elected until most controllers or ensemble servers run",
     );
   }
   for (const { id, mbeans } of brokers) {
