@@ -204,3 +204,22 @@ Deno.test("pages that are large enough to be freed early keep their values", asy
     );
   }
 });
+
+Deno.test("an INTERVAL becomes an ISO 8601 duration", async () => {
+  const data = [[0, 1, 0], [14, 3, 3_600_005]].map((counts) =>
+    new Uint8Array(Uint32Array.from(counts).buffer)
+  );
+  const { rows } = await scanned(
+    new Uint8Array(parquetWriteBuffer({
+      schema: [{ name: "root", num_children: 1 }, {
+        name: "i",
+        repetition_type: "REQUIRED",
+        type: "FIXED_LEN_BYTE_ARRAY",
+        type_length: 12,
+        converted_type: "INTERVAL",
+      }],
+      columnData: [{ name: "i", data }],
+    })),
+  );
+  deepEqual(rows, [["P0M1DT0S"], ["P14M3DT3600.005S"]]);
+});

@@ -96,6 +96,8 @@ export function scalarOf(element: SchemaElement): Scalar {
     }
     case "FLOAT16":
       return { type: DOUBLE, convert: (bytes) => parseFloat16(bytes)! };
+    case "INTERVAL":
+      return { type: STRING, convert: durationText };
     case "UUID":
       return {
         type: STRING,
@@ -140,6 +142,13 @@ export function scalarOf(element: SchemaElement): Scalar {
       // A copy, so that a value that a query keeps does not keep its page.
       return { type: BYTES, convert: (bytes) => new Uint8Array(bytes) };
   }
+}
+
+/** An ISO 8601 duration, from unsigned counts of months, days and milliseconds. */
+function durationText(bytes: Uint8Array): string {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const [months, days, ms] = [0, 4, 8].map((at) => view.getUint32(at, true));
+  return `P${months}M${days}DT${ms / 1000}S`;
 }
 
 function timestampOf(digits: 3 | 6 | 9, isUtc: boolean): Scalar {
