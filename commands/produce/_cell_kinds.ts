@@ -5,6 +5,7 @@ import {
   fieldsOf,
   kindOf,
 } from "../../core/processing/schemas/avro/avro_types.ts";
+import { timeTypeOf } from "../../core/processing/schemas/avro/logical_types.ts";
 import { PLAIN_SCHEMA } from "../../core/processing/schemas/columns/language.ts";
 import { parseSchema } from "../../core/processing/schemas/parse_schema.ts";
 import type { RegisteredSchema } from "../../core/processing/schemas/store.ts";
@@ -41,6 +42,13 @@ export function cellKindsOf(
       if (kindOf(field.type) === "string" && field.default === undefined) {
         kinds.set(field.name, "required text");
       }
+      const branches = kindOf(field.type) === "union"
+        ? field.type.types
+        : [field.type];
+      if (
+        kinds.get(field.name) === "number" &&
+        branches.some((type) => timeTypeOf(type)?.form === "timestamp")
+      ) kinds.set(field.name, "timestamp");
     }
   }
   return kinds;

@@ -1,6 +1,7 @@
 // Turns the rows of a CSV file into JSON objects. Names and text stay as they are.
 
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { isoDateParts } from "../../core/platform/base/iso_date.ts";
 import type { ReadChunk } from "../../core/platform/base/read_chunk.ts";
 import type { TopicRecord } from "../../core/processing/sql/engine/record_reader.ts";
 import { CsvCells } from "../../core/processing/sql/input/csv_cells.ts";
@@ -181,7 +182,7 @@ class CsvJson {
     if (start === end && kind !== "required text") return false;
     const target = out.reserve(end - start + 2);
     let to = out.sizeBytes;
-    if (kind === "number" || kind === "boolean") {
+    if (kind !== "text" && kind !== "required text") {
       if (kind === "boolean" || Number.isNaN(cells.number(column))) {
         return this.#writeScalar(cells.text(column).trim(), kind);
       }
@@ -203,9 +204,12 @@ class CsvJson {
   }
 
   /** A number keeps its digits. Other text is left for the schema to convert or reject. */
-  #writeScalar(text: string, kind: "number" | "boolean"): boolean {
+  #writeScalar(text: string, kind: CellKind): boolean {
     if (MISSING.test(text)) return false;
-    const number = kind === "number" &&
+    const time = kind === "timestamp" ? isoDateParts(text) : null;
+    // A time without a zone is in UTC, as for `--timestamp-field`.
+    if (time?.minute !== undefined && time.zone === undefined) text += "Z";
+    const number = kind !== "boolean" &&
       NUMBER.exec(withPoint(text, this.file.delimiter));
     this.#out.text(
       number && /\d/.test(text)

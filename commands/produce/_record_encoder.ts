@@ -2,7 +2,7 @@
 
 import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
 import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import { readText } from "../../core/tools/cli/read_text.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -44,14 +44,26 @@ export interface RecordEncoder {
   /** `null` if only keys are encoded. */
   readonly valueSchema: RegisteredSchema | null;
   encoded(records: RecordInputs): RecordInputs;
+  /** Registers the schema of `--schema`. Until then, records can be checked but not sent. */
+  register(): Promise<void>;
 }
 
+interface FoundSchema extends RegisteredSchema {
+  /** Only for a file whose id is not known yet. Returns the id. */
+  readonly register?: () => Promise<number>;
+}
+
+/** @returns `null` if no flag asks for a schema, and the topic has none for its values. */
 export async function openEncoder(
   context: CommandContext,
   config: ReadonlyMap<string, string>,
   flags: EncodeFlags,
-): Promise<RecordEncoder> {
-  const sides = sidesOf("--encode", flags.encode ?? "value");
+): Promise<RecordEncoder | null> {
+  const isDefault =
+    (flags.encode ?? flags.schema ?? flags["schema-id"]) === undefined;
+  const ofTopic = isDefault ? await topicSchema(context, config, flags) : null;
+  if (isDefault && ofTopic === null) return null;
+  const sides = sidesOf("--encode", flags.encode ?? "value", "none");
   if (sides.includes("key") && flags.key !== undefined) {
     throw new UsageError("--key is not encoded: give the keys in the input");
   }
@@ -62,7 +74,8 @@ export async function openEncoder(
   }
   const encoders = await Promise.all(sides.map(async (side) => {
     const subject = `${flags.topic}-${side}`;
-    const schema = await schemaFor(context, config, flags, subject);
+    const schema: FoundSchema = ofTopic ??
+      await schemaFor(context, config, flags, subject);
     const encode = parseSchema(schema).encoder({
       style: "plain",
       isFramed: true,
@@ -76,7 +89,7 @@ export async function openEncoder(
   ): InputRecord | null => {
     if (record === null) return null;
     const encoded = { ...record };
-    for (const { side, id, encode } of encoders) {
+    for (const { side, schema, id, encode } of encoders) {
       const bytes = record[side];
       if (bytes === null || (flags.tombstone && bytes.length === 0)) continue;
       if (record.decoded?.includes(side) === false) continue;
@@ -88,9 +101,9 @@ export async function openEncoder(
         );
       } catch (error) {
         throw new UsageError(
-          `${place}: the ${side} does not match schema ${id}: ${
-            (error as Error).message
-          }`,
+          `${place}: the ${side} does not match schema ${
+            schema.register ? flags.schema : id
+          }: ${(error as Error).message}`,
         );
       }
     }
@@ -107,7 +120,44 @@ export async function openEncoder(
           : encodeRecord(given, records.place);
       },
     }),
+    async register() {
+      for (const encoder of encoders) {
+        encoder.id = await encoder.schema.register?.() ?? encoder.id;
+      }
+    },
   };
+}
+
+/** @throws {ExitError} If the registry cannot be read: plain JSON could break the topic's consumers. */
+async function topicSchema(
+  context: CommandContext,
+  config: ReadonlyMap<string, string>,
+  flags: EncodeFlags,
+): Promise<RegisteredSchema | null> {
+  const subject = `${flags.topic}-value`;
+  const advice = "--encode none sends plain JSON";
+  const schema = await withRegistry(
+    context,
+    config,
+    flags,
+    (registry) => latestSchema(registry, subject),
+  ).catch((error) => {
+    const code = exitCodeOf(error);
+    // Without a cluster, the advice would not help.
+    if (context.interrupted.aborted || code === ExitCode.UNREACHABLE) {
+      throw error;
+    }
+    throw new ExitError(
+      code,
+      `cannot look up the schema ${subject}: ${error.message}; ${advice}`,
+    );
+  });
+  if (schema !== null) {
+    context.note(
+      `note: encoding with schema ${schema.id} of ${subject}; ${advice}`,
+    );
+  }
+  return schema;
 }
 
 async function schemaFor(
@@ -115,31 +165,34 @@ async function schemaFor(
   config: ReadonlyMap<string, string>,
   flags: EncodeFlags,
   subject: string,
-): Promise<RegisteredSchema> {
+): Promise<FoundSchema> {
   const { schema: path, "schema-id": id } = flags;
   if (path !== undefined) {
     const kind = flags["schema-type"] ?? kindOfFile(path, "--schema-type");
     const text = await readText(context, path);
     const source = { kind, text, references: NO_REFERENCES };
     const json = { schema: text, ...kind !== "AVRO" && { schemaType: kind } };
-    try {
-      parseSchema(source, { isStrict: true });
-      return {
-        ...source,
-        id: id ??
-          await withRegistry(
-            context,
-            config,
-            flags,
-            (registry) => registry.register(subject, json),
-          ),
-      };
-    } catch (error) {
+    const reject = (error: unknown): never => {
       if (error instanceof RegistryError || error instanceof SchemaError) {
         throw new ExitError(ExitCode.REFUSED, `${path}: ${error.message}`);
       }
       throw error;
+    };
+    try {
+      parseSchema(source, { isStrict: true });
+    } catch (error) {
+      reject(error);
     }
+    const register = () =>
+      withRegistry(
+        context,
+        config,
+        flags,
+        (registry) => registry.register(subject, json),
+      ).catch(reject);
+    return id === undefined
+      ? { ...source, id: 0, register }
+      : { ...source, id };
   }
   const found = await withRegistry(
     context,

@@ -37,6 +37,7 @@ import { inputLimit } from "../../core/tools/records/input_limit.ts";
 import { InputFile } from "./_input_files.ts";
 import type { RecordEncoder } from "./_record_encoder.ts";
 import {
+  isRowFormat,
   ROW_FORMATS,
   type RowFormat,
   type RowOptions,
@@ -170,10 +171,6 @@ export class RecordSources {
     }
     return this.#rows.get(file)!;
   }
-}
-
-function isRowFormat(input: string): input is RowFormat {
-  return ROW_FORMATS.includes(input as RowFormat);
 }
 
 function checkRowOptions(options: SourceOptions): void {

@@ -8,8 +8,17 @@ export const ROW_FORMATS = ["csv", "tsv", "jsonl", "json", "parquet"] as const;
 
 export type RowFormat = typeof ROW_FORMATS[number];
 
+export function isRowFormat(input: string): input is RowFormat {
+  return ROW_FORMATS.includes(input as RowFormat);
+}
+
 /** An empty cell has no value, except that for `required text` it is `""`. */
-export type CellKind = "text" | "required text" | "number" | "boolean";
+export type CellKind =
+  | "text"
+  | "required text"
+  | "number"
+  | "timestamp"
+  | "boolean";
 
 /** By the name of the field. */
 export type CellKinds = ReadonlyMap<string, CellKind>;

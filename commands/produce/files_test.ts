@@ -10,6 +10,7 @@ import {
 } from "../../core/platform/base/bytes.ts";
 import { encodeUtf16 } from "../../core/testing/encode_utf16.ts";
 import { startTestBroker } from "../../core/testing/fixtures/command_world.ts";
+import { freePorts } from "../../core/testing/free_ports.ts";
 
 type Content = string | Uint8Array;
 
@@ -433,6 +434,74 @@ Deno.test("a schema decides the types of a CSV file", () =>
         `${records} ${stderr}`,
       );
     }
+  }));
+
+Deno.test("rows are encoded with the topic's schema, unless --encode none", () =>
+  withLoader(async ({ load, save, kq }) => {
+    const plain = [' {"id":1}'], framed = [" \0\0\0\0\x01\x02"];
+    const before = await load("id\n1\n", "-i csv");
+    deepEqual(before.records, plain);
+    match(before.stderr, /^1 record sent[^\n]*\n$/);
+    const schema = save(
+      "s.avsc",
+      '{"type":"record","name":"R","fields":[{"name":"id","type":"long"}]}',
+    );
+    await kq(["schema", "register", "other-value", schema]);
+    deepEqual((await load("id\n1\n", "-i csv")).records, plain);
+    await kq(["schema", "register", "t-value", schema]);
+    const down = `--schema-registry http://127.0.0.1:${freePorts()}`;
+    const cases: [content: string, flags: string, string[], RegExp?][] = [
+      ["id\n1\n", "-i csv", framed, /schema 1 of t-value; --encode none/],
+      ['{"id":1}', "-i jsonl", framed],
+      ["id\n1\nx\n", "-i csv", [], /line 3: .*nothing was sent/],
+      ["id\nx\n", "-i csv --dry-run", [], /does not match schema 1/],
+      ["id\n1\n", `-i csv ${down}`, [], /cannot look up .*--encode none/],
+      ["id\n1\n", `-i csv ${down} --encode none`, plain],
+      ["id\n1\n", "-i csv --encode none --schema-id 1", [], /omit --schema/],
+      ['{"id":1}', "", plain],
+      ['{"value":{"id":1}}', "-i ndjson", plain],
+    ];
+    for (const [content, flags, expected, message = /sent/] of cases) {
+      const { exitCode, records, stderr } = await load(content, flags);
+      match(stderr, message);
+      deepEqual([exitCode === 0, records], [expected.length > 0, expected]);
+    }
+  }));
+
+Deno.test("a CSV timestamp without a zone is in UTC, and a bad file registers no schema", () =>
+  withLoader(async ({ load, save, kq }) => {
+    const time = (logicalType: string) => ({ type: "long", logicalType });
+    const fields = [
+      { name: "a", type: time("timestamp-millis") },
+      { name: "b", type: ["null", time("timestamp-micros")] },
+      { name: "c", type: time("local-timestamp-millis") },
+    ];
+    const flags = `-i csv --schema ${
+      save("s.avsc", JSON.stringify({ type: "record", name: "R", fields }))
+    }`;
+    const at = "2027-01-05 10:00:00";
+    const bad = await load(`a,b,c\n1/5/2027,${at},${at}\n`, flags);
+    match(
+      bad.stderr,
+      /line 2: .*such as 2024-05-01T09:30:05Z.*nothing was sent/,
+    );
+    equal((await kq(["schema", "list"])).stdout.includes("t-value"), false);
+    const { records } = await load(
+      `a,b,c\n${at},${at},${at}\n${at}+02:00,1,${at}\n`,
+      flags,
+    );
+    deepEqual(records, [
+      ' {"a":"2027-01-05T10:00:00.000Z","b":"2027-01-05T10:00:00.000000Z","c":"2027-01-05T10:00:00.000"}',
+      ' {"a":"2027-01-05T08:00:00.000Z","b":"1970-01-01T00:00:00.000001Z","c":"2027-01-05T10:00:00.000"}',
+    ]);
+    const decoded = await kq([
+      "consume",
+      "t",
+      "--until-end",
+      "--decode",
+      "value",
+    ]);
+    equal(decoded.exitCode, 0, decoded.stderr);
   }));
 
 Deno.test("Parquet keeps its names, from a file, a pipe or gzip", () =>

@@ -18,7 +18,7 @@ import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { setDeliveryTimeout } from "../../core/tools/connection/delivery_timeout.ts";
 import { Committing } from "./_transactions.ts";
 import { RecordSources } from "./_record_source.ts";
-import { ROW_FORMATS } from "./_row_formats.ts";
+import { isRowFormat, ROW_FORMATS } from "./_row_formats.ts";
 import {
   delimiterFlags,
   delimiterOf,
@@ -131,7 +131,7 @@ const FLAGS = {
     of: ["text", ...ROW_FORMATS, "ndjson", "kcat"],
     default: "text",
     doc:
-      "Input format; from csv to parquet, each row becomes a JSON value; ndjson has whole records, as kq consume prints them; kcat skips empty lines, keeps \\r, and sends a null key for a line without the separator, or with -Z for an empty key",
+      "Input format; from csv to parquet, each row becomes a JSON value, or is encoded if the topic has a schema; ndjson has whole records, as kq consume prints them; kcat skips empty lines, keeps \\r, and sends a null key for a line without the separator, or with -Z for an empty key",
   },
   ...delimiterFlags,
   format: {
@@ -145,9 +145,9 @@ const FLAGS = {
   },
   encode: {
     kind: "text",
-    value: "value|key|both",
+    value: "value|key|both|none",
     doc:
-      'Encode JSON with the latest schema of TOPIC-value or TOPIC-key; of an ndjson record with a "decoded" list, only the sides in that list',
+      'Encode JSON with the latest schema of TOPIC-value or TOPIC-key; of an ndjson record with a "decoded" list, only the sides in that list (default: value for rows if TOPIC-value exists, otherwise none)',
   },
   schema: {
     kind: "text",
@@ -205,7 +205,7 @@ export default command({
   permissions: {
     needs: "Write Topic",
     note:
-      "in a transaction, also Write on its id; for tombstones without a partition, also Read",
+      "in a transaction, also Write on its id; for tombstones without a partition, also Read; to find the schema of rows, Read on `_schemas`",
   },
   noUndo: "consumers may read the records at once",
   examples: [
@@ -265,9 +265,16 @@ export default command({
     if (flags["schema-type"] !== undefined && flags.schema === undefined) {
       throw new UsageError("--schema-type needs --schema");
     }
-    const isEncoded =
-      (flags.encode ?? flags.schema ?? flags["schema-id"]) !== undefined;
-    if (!isEncoded) {
+    const schemaFlag = flags.schema ?? flags["schema-id"];
+    if (flags.encode === "none" && schemaFlag !== undefined) {
+      throw new UsageError(
+        "--encode none uses no schema: omit --schema and --schema-id",
+      );
+    }
+    const isEncoded = (flags.encode ?? schemaFlag ?? "none") !== "none";
+    const mayEncode = isEncoded ||
+      flags.encode === undefined && isRowFormat(flags.input);
+    if (!mayEncode) {
       warnIgnored(
         context,
         flags,
@@ -295,10 +302,11 @@ export default command({
       findTopicLimit: async () =>
         isEncoded ? null : await uncompressedLimit(context, config, topic),
     });
-    if (isEncoded) {
+    if (mayEncode) {
       const { openEncoder } = await import("./_record_encoder.ts");
       sources.encoder = await openEncoder(context, config, { ...flags, topic });
-    } else if (flags.message !== undefined) {
+    }
+    if (sources.encoder === null && flags.message !== undefined) {
       throw new UsageError("--message needs --encode");
     }
     const headers = parsePairs("--header", flags.header).map((
@@ -322,6 +330,7 @@ export default command({
         expiry,
       });
     }
+    await sources.encoder?.register();
     const writer = new BulkProducer(context, config, topic);
     const { producer } = writer;
     // In a pipeline, the command that knows the total shows the progress.
