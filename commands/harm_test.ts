@@ -218,6 +218,14 @@ const ROWS: readonly Row[] = [
     harmless: "topic copy $T $T-new",
   },
   {
+    harm: "select the wrong records",
+    flag: "force",
+    effect: "consume $T --count",
+    setup: ['produce $T <<< {"customer": 1}'],
+    harmful: "topic erase $T --where value.custmer!=1 --yes",
+    harmless: "topic erase $T --where value.customer!=1 --yes",
+  },
+  {
     harm: "leave records behind",
     flag: "force",
     effect: "mirror status --topics $T -t $T -o ndjson",
@@ -244,7 +252,7 @@ const WITHOUT_HARM = `
   fault resume, fault start, fault stop, group delete, kraft export, log purge, log verify,
   mirror return, offset delete, perf produce, quota set, quota unset, reassign cancel,
   reassign execute, schema compat, schema delete, schema register, topic create, topic delete,
-  topic erase, topic purge, topic undelete, txn abort, user create, user delete, user rotate, zk acl, zk create,
+  topic purge, topic undelete, txn abort, user create, user delete, user rotate, zk acl, zk create,
   zk delete, zk secure, zk set`.trim().split(/,\s+/);
 
 Deno.test("every changing command has a row, or is known to do no unnamed harm", async () => {

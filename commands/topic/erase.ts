@@ -19,10 +19,14 @@ import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { confirmHarms } from "../../core/tools/cli/harm.ts";
 import { StatusLine } from "../../core/tools/cli/status_line.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { withAdminOf } from "../../core/tools/connection/connect.ts";
-import { findOtherCopies } from "../../core/tools/erasure/other_copies.ts";
+import {
+  findOtherCopies,
+  rejectIfInTrash,
+} from "../../core/tools/erasure/other_copies.ts";
 import { TopicErasure } from "../../core/tools/erasure/topic_erasure.ts";
 import { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import { holdsClusterState } from "../../core/tools/topics/name_patterns.ts";
@@ -59,6 +63,10 @@ const FLAGS = {
   },
   ...registryFlags,
   yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
+  force: {
+    kind: "switch",
+    doc: "Continue even if no record has a field that --where names",
+  },
   ...dryRunFlags,
   ...checkFlags,
   ...outputFlags,
@@ -88,7 +96,8 @@ export default command({
   flags: FLAGS,
   permissions: {
     needs: "Read Topic, Delete Topic",
-    note: "Describe on the cluster to name the backups",
+    note:
+      "also Read on `_schemas` to decode, and Describe on the cluster to name the backups",
   },
   noUndo: "erased records come back only from a backup",
   examples: [
@@ -106,12 +115,13 @@ export default command({
       ? []
       : [`key == ${JSON.stringify(flags.key)}`];
     const search = new RecordSearch(
-      { ...flags, where: [...ofKey, ...flags.where] },
+      { ...flags, where: [...ofKey, ...flags.where], isStrict: true },
       clock.wallMs(),
       { context, config, patience: { limitMs, hasEnd: true } },
     );
     await withAdminOf(context, config, async (admin) => {
-      const partitions = await partitionsOf(admin, [spec]);
+      const partitions = await partitionsOf(admin, [spec])
+        .catch((error) => rejectIfInTrash(admin, topic, error));
       await requireOnTopics(admin, "Read", [topic]);
       await requireOnTopics(admin, "Delete", [topic]);
       const { interrupted, note } = context;
@@ -128,6 +138,20 @@ export default command({
       const copies = reportChecks(context, await findOtherCopies(admin, topic));
       const count = await preview(context, flags, topic, erasure, copies);
       const what = `${counted(count, "record")} of ${topic}`;
+      const { missingFields } = search;
+      for (const field of missingFields) {
+        note(
+          `warning: no searched record of ${topic} has the field ${field}; ${
+            flags.decode === "none"
+              ? "--decode none hides the fields of records with a schema"
+              : "check its spelling"
+          }`,
+        );
+      }
+      await confirmHarms(context, flags, {
+        found: missingFields.map(() => "select the wrong records"),
+        flag: "force",
+      }, "nothing was erased");
       if (flags["dry-run"]) return noteDryRun(context, `erase ${what}`);
       await requireConfirmation(
         context,

@@ -195,11 +195,31 @@ test("a condition sees the fields of records with a schema", async (world) => {
     "produce t --schema /p.avsc",
     '{"id":41}\n{"id":42}\n{"id":43}\n',
   );
+  for (const rest of ["di==42", "di!=42", "id==42 --decode none"]) {
+    await fails(
+      world,
+      `topic erase t --yes --where value.${rest}`,
+      3,
+      /has the field value\.(di; check|id; --decode none)[^]*add --force/,
+    );
+  }
+  await world.kq("topic erase t --where value.id==42 --yes");
   await world.kq("topic erase t --where value.id==42 --yes");
   equal(
     await world.kq("consume t --until-end --decode auto"),
     '{"id":41}\n{"id":43}\n',
   );
+});
+
+test("a missing schema is an error that does not advise --decode none", async (world) => {
+  await world.kq("topic create t");
+  const line = "topic erase t --where value.id==42 --yes";
+  await fails(world, line, 0, /no record of t matches/);
+  await world.kq("produce t", "\0\0\0\0\x07T\n");
+  const { exitCode, stderr } = await world.attempt(line);
+  match(stderr, /has Read on the topic _schemas/);
+  doesNotMatch(stderr, /--decode none/);
+  ok(exitCode > 0);
 });
 
 test("purged records that are still on disk are erased too", async (world) => {
@@ -415,23 +435,27 @@ test("no replica erases a match that reaches tiered storage during the question"
 });
 
 test("it names the other copies, and their commands remove them", async (world) => {
-  await world.kq("topic create t");
-  await world.kq("produce t -k :", THREE);
-  await world.kq("topic delete t --yes");
+  for (const topic of ["t", "t", "t-old"]) {
+    await world.kq(`topic create ${topic}`);
+    await world.kq(`produce ${topic} -k :`, THREE);
+    await world.kq("backup create --to /backups");
+    await world.kq(`topic delete ${topic} --yes`);
+  }
+  await fails(world, ERASE, 4, /t is in the trash.* kq topic undelete t /);
+  await fails(world, "topic erase u --key ada", 4, /u does not exist/);
   await world.kq("topic create t");
   await world.kq("produce t -k :", THREE);
   const { log } = world.broker(2).broker.partitions.get("t", 0);
   await keepTail(world.host(2), log!, { offset: 0, note: "diverged" });
   await world.kq("backup create --to /backups");
   const { stderr } = await world.attempt(ERASE);
+  match(stderr, /deleted topic t-old in the trash was not searched/);
   const next = await world.attempt("backup create --to /backups");
   doesNotMatch(next.stderr, /warning|lost/);
   await world.kq("backup verify --from /backups");
   const lines = [...stderr.matchAll(/(?:with|&&) kq (.*?)(?= &&|\n)/g)];
-  equal(lines.length, 5, stderr);
-  for (const [, line] of lines) {
-    await world.kq(/purge|prune/.test(line) ? `${line} --yes` : line);
-  }
+  equal(lines.length, 9, stderr);
+  for (const [, line] of lines) await world.kq(line.replaceAll("'", ""));
   await world.sleep(65_000);
   deepEqual(world.secretFiles(), []);
   equal(await read(world), "0:bob=b,2:eve=e,");

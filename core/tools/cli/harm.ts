@@ -13,6 +13,7 @@ import { ExitError, UsageError } from "./usage_error.ts";
 /** Each text completes "this change may …". */
 export type Harm =
   | "delete records for good"
+  | "select the wrong records"
   | "write records that expire at once"
   | "take a row for the header"
   | "send numbers as text"

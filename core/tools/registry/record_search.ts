@@ -36,6 +36,8 @@ export interface SearchFlags {
   readonly decode?: string;
   readonly "schema-registry"?: string;
   readonly timeout?: number;
+  /** The search must miss no record: it tracks `missingFields`, and never advises `--decode none`. */
+  readonly isStrict?: boolean;
 }
 
 /** How a search reaches the schema registry, once a record needs it. */
@@ -59,6 +61,8 @@ export class RecordSearch {
   readonly #decoders = new Map<Side, RecordDecoder>();
   /** The ids of JSON Schemas, whose payloads are readable without a registry. */
   readonly #jsonIds = new Set<number>();
+  /** The paths in the conditions that no record has had so far. */
+  readonly #unseen = new Map<string, Condition>();
   readonly #scannedMax: number;
   #scannedCount = 0;
   #skippedCount = 0;
@@ -76,8 +80,11 @@ export class RecordSearch {
     this.#conditions = [
       ...flags.grep.map((text) => new TextSearch(text))
         .map((text): Condition => (fields) => fields.mentions(text)),
-      ...flags.where.map((text) => parseCondition(text, nowMs, inspected)),
+      ...flags.where.map((text) =>
+        parseCondition(text, nowMs, inspected, this.#unseen)
+      ),
     ];
+    if (!flags.isStrict) this.#unseen.clear();
     if (flags.decode === "none") inspected.clear();
     this.#decodesKeys = inspected.has("key");
     this.#decodesValues = inspected.has("value");
@@ -96,6 +103,11 @@ export class RecordSearch {
   /** True once the scan limit is reached. */
   get isSpent(): boolean {
     return this.leftCount <= 0;
+  }
+
+  /** The fields that a condition names and no tested record has. Empty before the first record. */
+  get missingFields(): string[] {
+    return this.#scannedCount === 0 ? [] : [...this.#unseen.keys()];
   }
 
   /** The size of the record that was tested last. */
@@ -135,6 +147,11 @@ export class RecordSearch {
       shown === stored ? shown : withPlainStrings(shown, stored),
       omitted,
     );
+    if (this.#unseen.size > 0) {
+      for (const [path, isIn] of this.#unseen) {
+        if (isIn(fields)) this.#unseen.delete(path);
+      }
+    }
     for (const condition of this.#conditions) {
       if (!condition(fields)) return false;
     }
@@ -186,7 +203,10 @@ export class RecordSearch {
   async #openDecoder(side: Side): Promise<void> {
     const { RecordDecoder } = await import("./record_decoder.ts");
     const { context, config, patience } = this.#access;
-    const { "schema-registry": url, timeout } = this.#flags;
+    const { "schema-registry": url, timeout, isStrict } = this.#flags;
+    const otherwise = isStrict
+      ? "check that this user has Read on the topic _schemas"
+      : "--decode none to compare the stored bytes";
     this.#decoders.set(
       side,
       await RecordDecoder.open(context, config, {
@@ -194,7 +214,7 @@ export class RecordSearch {
         timeout,
         decode: side,
         advice:
-          "the search needs its schema: pass --schema-registry URL, or --decode none to compare the stored bytes",
+          `the search needs its schema: pass --schema-registry URL, or ${otherwise}`,
       }, patience),
     );
   }

@@ -47,17 +47,19 @@ const NUMBER_WITH_COMMA = /^-?\d[\d.]*,[\d.,]*\d$/;
 
 /**
  * @param inspected Gets the fields whose content matters, and not only whether they are null.
+ * @param paths Gets each path such as `value.id`, with the test of whether a record has it.
  * @throws {UsageError} With what was expected, and at which position.
  */
 export function parseCondition(
   text: string,
   nowMs: number,
   inspected: Set<string> = new Set(),
+  paths: Map<string, Condition> = new Map(),
 ): Condition {
   if (text.length > LENGTH_MAX) {
     throw new UsageError(`--where: expected ${LENGTH_MAX} characters at most`);
   }
-  return new Parser(text, nowMs, inspected).whole();
+  return new Parser(text, nowMs, inspected, paths).whole();
 }
 
 /** Negative, 0 or positive; NaN if the two cannot be compared. A string may be compared as a number. */
@@ -122,6 +124,7 @@ class Parser {
     private readonly text: string,
     private readonly nowMs: number,
     private readonly inspected: Set<string>,
+    private readonly paths: Map<string, Condition>,
   ) {}
 
   whole(): Condition {
@@ -156,7 +159,13 @@ class Parser {
   #comparison(): Condition {
     const { field, path } = this.#field();
     const operator = this.#take(/[=!<>]=|[=<>]|contains\b/iy)?.toLowerCase();
-    if (path.length > 0) this.inspected.add(field);
+    if (path.length > 0) {
+      this.inspected.add(field);
+      this.paths.set(
+        [field, ...path].join("."),
+        (record) => record.atOrOmitted(field, path).length > 0,
+      );
+    }
     if (operator === undefined) {
       return (record) => record.at(field, path).some((found) => found !== null);
     }
