@@ -455,7 +455,11 @@ test("it names the other copies, and their commands remove them", async (world) 
   await world.kq("backup verify --from /backups");
   const lines = [...stderr.matchAll(/(?:with|&&) kq (.*?)(?= &&|\n)/g)];
   equal(lines.length, 9, stderr);
-  for (const [, line] of lines) await world.kq(line.replaceAll("'", ""));
+  doesNotMatch(stderr, /--yes/);
+  for (const [, line] of lines) {
+    const words = line.replaceAll("'", "");
+    await world.kq(/purge|prune/.test(line) ? `${words} --yes` : words);
+  }
   await world.sleep(65_000);
   deepEqual(world.secretFiles(), []);
   equal(await read(world), "0:bob=b,2:eve=e,");

@@ -56,7 +56,7 @@ async function inTrash(admin: Admin): Promise<string[]> {
       commandLine({
         command: "topic delete",
         args: [as],
-        flags: { purge: true, yes: true },
+        flags: { purge: true },
       })
     }`;
   });
@@ -69,11 +69,7 @@ async function setAside(admin: Admin, topic: string): Promise<string[]> {
     nodes.map(async ({ id }) =>
       (await purgeSetAsideLogs(admin, id, request)).map(({ folder }) =>
         `broker ${id} has set aside ${folder}; delete it with ${
-          commandLine({
-            command: "log purge",
-            args: [topic],
-            flags: { yes: true },
-          })
+          commandLine({ command: "log purge", args: [topic] })
         }`
       )
     ),
@@ -95,7 +91,7 @@ async function inBackups(admin: Admin): Promise<string[]> {
     } && ${
       commandLine({
         command: "backup prune",
-        flags: { from: url, "keep-last": "1", "forget-topic": ".*", yes: true },
+        flags: { from: url, "keep-last": "1", "forget-topic": ".*" },
       })
     }`
   );
