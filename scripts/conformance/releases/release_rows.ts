@@ -479,6 +479,15 @@ const administration: readonly ReleaseRow[] = [
     },
   },
   {
+    feature: "topic erase",
+    since: "kq",
+    run: async (scene) => {
+      await written("erased", [])(scene);
+      await scene.kq(["topic", "erase", "erased", "--key", "a", "--yes"]);
+      strictEqual(await read(scene, "erased"), "1 b=2\n3 c=4\n");
+    },
+  },
+  {
     feature: "compact; compact status",
     since: "kq",
     run: async (scene) => {
