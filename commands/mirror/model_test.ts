@@ -158,9 +158,10 @@ class Model {
       }) + "\n"
     );
     const flags = number % 3 === 0 ? "--transactional-id tx" : "";
+    // After `addPartitions`, a tombstone may miss its key, which needs --yes.
     return (await attempt(
       this.world[side],
-      `produce ${topic} -i ndjson ${flags}`,
+      `produce ${topic} -i ndjson --yes ${flags}`,
       lines.join(""),
     ));
   }

@@ -65,8 +65,10 @@ Deno.test("small dead letters of large originals are sent in several batches, ea
       Array(12).fill(""),
       "-Z -H __dlq.errors.topic=orders -H __dlq.errors.partition=0 -H __dlq.errors.offset=0",
     );
+    // The topic also has the group's metadata, whose keys have version 2.
     const commitCount = async (): Promise<number> =>
-      (await a.read("__consumer_offsets", "-f %o\\n")).length;
+      (await a.read("__consumer_offsets", "--decode none -f %k{hex}\\n"))
+        .filter((key) => key.startsWith("0001")).length;
     await a.kq("queue redrive dlq --source orders");
     // Each batch stores the progress before and after it is sent.
     equal(await commitCount(), 4);

@@ -74,7 +74,8 @@ Deno.test("rows are printed as a table, CSV or JSON, and stay plain text", () =>
     const shown = async (output: string) => {
       const argv = ["sql", "select note, who from notes", "--until-end"];
       const { stdout, stderr } = await broker.kq([...argv, "-o", output]);
-      match(stderr, /^CREATE STREAM NOTES \(NOTE STRING, WHO STRING\)/);
+      match(stderr, /^CREATE STREAM NOTES \(NOTE STRING, WHO STRING\)/m);
+      equal(stderr.includes("begin with an apostrophe"), output === "csv");
       return stdout;
     };
     equal(
@@ -289,7 +290,7 @@ Deno.test("Parquet, subqueries, several equalities, and a part of a file", async
       "--to-offset",
       "2",
     ),
-    '{"ID":1,"ZONE":"z1","FARE":1.10,"DAY":"2024-05-02","SEEN":"2024-05-01T09:30:00.000","STOPS":[1,null],"CAR":{"SEATS":4},"TIPS":{"a":1}}',
+    '{"ID":1,"ZONE":"z1","FARE":1.10,"DAY":"2024-05-02","SEEN":"2024-05-01T09:30:00.000","STOPS":[1,null],"CAR":{"seats":4},"TIPS":{"a":1}}',
   );
   equal(
     await printed(

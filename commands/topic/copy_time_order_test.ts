@@ -21,9 +21,10 @@ function produce(
   site: SimSite,
   topic: string,
   records: readonly object[],
+  flags = "",
 ): Promise<void> {
   const lines = records.map((record) => JSON.stringify(record));
-  return site.write(topic, lines, "-i ndjson -X batch.size=4000");
+  return site.write(topic, lines, `-i ndjson -X batch.size=4000 ${flags}`);
 }
 
 /** Creates the topic `t`, with one record per second. */
@@ -164,6 +165,8 @@ async function fillGrown(site: SimSite, laterMs: number): Promise<void> {
       // Only the first keys are affected by `laterMs`.
       timestamp: timestamp + (index < 10 ? laterMs : 5000),
     })),
+    // The tombstones are meant to miss the partitions of the old values.
+    "--yes",
   );
 }
 

@@ -46,7 +46,7 @@ Deno.test("a denied topic fails a stream application, and a consumer with throw.
     await cluster.fill("orders");
     await cluster.kq("topic create counts");
     await cluster.kq(
-      "acl add tenant all --group billing --topic billing --topic counts --prefix",
+      "acl add tenant all --group billing --topic billing --topic counts --transactional-id billing- --prefix",
     );
     const { host } = cluster.terminal;
     const consumer = createGroupConsumer(host, {
