@@ -314,7 +314,10 @@ export class Journal {
       await written;
       await earlier;
       state.assertOnline();
-      assert(this.#lastDurable === sequence - 1, "Rounds are durable in order");
+      if (this.#lastDurable !== sequence - 1) {
+        assert(!this.#isOpen(), "A failed round closes the journal");
+        throw this.#closedError();
+      }
       this.#lastDurable = sequence;
       this.#durableFirstLive = firstLive;
       round.isDurable = true;
