@@ -54,7 +54,7 @@ async function prepare(
   const usesGroup = /Group/.test(row.needs);
   for (
     const line of [
-      "topic create @t",
+      "topic create @t -r 1",
       "produce @t",
       ...usesGroup ? ["offset seek @g @t 1 --execute"] : [],
       ...before,

@@ -110,6 +110,8 @@ Deno.test("A full disk is a health problem, and a batch behind a rejected one is
     strictEqual(await produce(2), ErrorCode.KAFKA_STORAGE_ERROR);
     strictEqual(await produce(1), ErrorCode.NONE);
     await sleep(sim.host.clock, 5000);
+    // Its predecessor may still be retried.
+    strictEqual(await produce(3), ErrorCode.NOT_LEADER_OR_FOLLOWER);
     strictEqual(await produce(3), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
     await admin.close();
     await broker.stop();
