@@ -73,6 +73,7 @@ interface LogEnd {
   readonly log: PartitionLog;
   readonly endOffset: number;
   readonly sinceMs: number;
+  readonly isDurable: boolean;
   readonly reportedGroups: Set<string>;
 }
 
@@ -126,19 +127,20 @@ export class LogReconciler {
       partition.leadership;
     const isFresh = recoveryEpoch === leaderEpoch ||
       (this.#recovered.delete(log) && replicas.length === 1);
+    const isDurable = !isRecovering &&
+      durabilityOf(log.topic, log.config, false) === "awaited" &&
+      assessReplica(log.integrity) === "complete";
     if (isFresh) {
       // Records with acks=1 may be lost although a group has committed them.
       this.#logEnds.add({
         log,
         endOffset: log.logEndOffset,
         sinceMs: this.#options.host.clock.monotonicMs(),
+        isDurable,
         reportedGroups: new Set(),
       });
     }
-    const hasAllMarkers = !isRecovering &&
-      durabilityOf(log.topic, log.config, false) === "awaited" &&
-      assessReplica(log.integrity) === "complete";
-    if (hasAllMarkers) return;
+    if (isDurable) return;
     if (isFresh) {
       this.#hold(partition, log, log.logEndOffset);
     } else if (recoveryEpoch !== undefined) {
@@ -232,9 +234,15 @@ export class LogReconciler {
         previousMarkerMs,
       })),
       logEnds: logEnds.map((
-        { log: { topic, partition }, endOffset, sinceMs },
+        { log: { topic, partition }, endOffset, sinceMs, isDurable },
       ) => (
-        { topic, partition, endOffset, ageMs: Math.ceil(nowMs - sinceMs) }
+        {
+          topic,
+          partition,
+          endOffset,
+          ageMs: Math.ceil(nowMs - sinceMs),
+          isDurable,
+        }
       )),
     };
     const responses = (await Promise.all([
