@@ -110,6 +110,8 @@ class Broker:
 
     def read_committed(self, topic: str) -> dict[tuple[int, int], str]:
         consumer = Consumer({**self.config, "group.id": "check", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True})
+        for partition in PARTITIONS:
+            await_end_offset(consumer, TopicPartition(topic, partition))
         consumer.assign([TopicPartition(topic, partition, 0) for partition in PARTITIONS])
         keys, ended = {}, set()
         while len(ended) < len(PARTITIONS):
@@ -146,6 +148,19 @@ class Broker:
         yield "partial transactions", [], [key for key in keys if keys.count(key) != len(PARTITIONS)]
         yield "an open transaction stays unpublished", ["after", "after", "before", "before"], self.commit_and_read("known", "after")
         yield "an open transaction of a new id stays unpublished", ["after", "after"], self.commit_and_read("fresh", "after")
+
+
+def await_end_offset(consumer: Consumer, partition: TopicPartition) -> None:
+    """A new leader's fetches end at an old high watermark until its followers have fetched. It reports no end offset until then."""
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while True:
+        try:
+            consumer.get_watermark_offsets(partition, TIMEOUT_SECONDS)
+            return
+        except KafkaException:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(1)
 
 
 def begin(producer: Producer, topic: str, key: str) -> Producer:
