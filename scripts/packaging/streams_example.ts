@@ -34,7 +34,12 @@ for (const life of [1, 2]) {
     ...config,
     "application.id": name,
     "state.dir": stateDirectory,
-  }, { onRestore: () => void (origin = "the changelog") });
+  }, {
+    // A store on disk lacks only the marker of its last transaction.
+    onRestore: (_store, _partition, leftCount) => {
+      if (leftCount > 1) origin = "the changelog";
+    },
+  });
   await words.start();
   const counts = words.store<KeyValueStore<string, number>>("counts");
   const total = () => [...counts.range()].reduce((sum, [, n]) => sum + n, 0);
