@@ -36,8 +36,8 @@ for (const life of [1, 2]) {
     "state.dir": stateDirectory,
   }, {
     // A store on disk lacks only the marker of its last transaction.
-    onRestore: (_store, _partition, leftCount) => {
-      if (leftCount > 1) origin = "the changelog";
+    onRestore: (_store, _done, offsetCount) => {
+      if (offsetCount > 1) origin = "the changelog";
     },
   });
   await words.start();
