@@ -82,6 +82,8 @@ export class LogReconciler {
   readonly #options: LogReconcilerOptions;
   /** Logs that were not complete at the start, and have not been led since. */
   readonly #recovered: WeakSet<PartitionLog>;
+  /** Logs that went through a power cut without a journal. */
+  readonly #unjournaled: WeakSet<PartitionLog>;
   /** The `leadershipId` in which each partition was last examined. */
   readonly #examined = new WeakMap<Partition, number>();
   readonly #held = new Set<HeldTransaction>();
@@ -99,6 +101,11 @@ export class LogReconciler {
             assessReplica(integrity, { mayHaveLostWrites }) !== "complete"
           );
         }),
+    );
+    this.#unjournaled = new WeakSet(
+      options.logDirs.directories.flatMap((each) =>
+        each.mayLackAcknowledged ? [...each.logs.values()] : []
+      ),
     );
   }
 
@@ -127,7 +134,7 @@ export class LogReconciler {
       partition.leadership;
     const isFresh = recoveryEpoch === leaderEpoch ||
       (this.#recovered.delete(log) && replicas.length === 1);
-    const isDurable = !isRecovering &&
+    const isDurable = !isRecovering && !this.#unjournaled.has(log) &&
       durabilityOf(log.topic, log.config, false) === "awaited" &&
       assessReplica(log.integrity) === "complete";
     if (isFresh) {

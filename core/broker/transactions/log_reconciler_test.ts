@@ -3,6 +3,8 @@
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { replaceFile } from "../../platform/host/replace_file.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { replayJournal } from "../../log/journal/replay_journal.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -110,6 +112,39 @@ for (const version of [OLDER_PRODUCE, NEWER_PRODUCE]) {
       const after = await cutPower(sim);
       await producer.reconnect(after);
       notEqual(await producer.end(true), 0);
+      return after;
+    }));
+}
+
+for (const hasJournal of [true, false]) {
+  Deno.test(`an open transaction in a synced topic ${hasJournal ? "continues after a power cut" : "is aborted after a power cut under Apache Kafka"}`, () =>
+    withMachine(async (sim, before) => {
+      const admin = createAdmin(sim.host, {
+        "bootstrap.servers": "127.0.0.1:9092",
+      });
+      await admin.deleteTopics(["t"]);
+      await admin.createTopics([{
+        name: "t",
+        partitionCount: 1,
+        configs: { "write.caching": "false" },
+      }]);
+      await admin.close();
+      const producer = await TestProducer.begin(before, "x", NEWER_PRODUCE);
+      await producer.write(["a"]);
+      await sleep(sim.host.clock, 1000);
+      const { directoryPath } = logOf(before, "t");
+      const after = await cutPower(sim, async () => {
+        if (hasJournal) return;
+        const { disk } = sim.host;
+        await replayJournal(disk, directoryPath, () => {});
+        // As Apache Kafka writes it.
+        await replaceFile(
+          disk,
+          `${directoryPath}/recovery-point-offset-checkpoint`,
+          encodeUtf8("0\n0\n"),
+        );
+      });
+      equal(logOf(after, "t").lastStableOffset === 0, hasJournal);
       return after;
     }));
 }

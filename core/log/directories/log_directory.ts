@@ -67,7 +67,10 @@ import {
   unmarkedCheckpoints,
 } from "../manifest/manifest_file.ts";
 import { Journal } from "../journal/journal.ts";
-import { replayJournal } from "../journal/replay_journal.ts";
+import {
+  replayJournal,
+  wasUsedWithoutJournal,
+} from "../journal/replay_journal.ts";
 import { checkFileOperations, folderNameProblem } from "./disk_probes.ts";
 
 export type { CheckpointKind };
@@ -128,6 +131,7 @@ export class LogDirectory {
   #wasClean = false;
   #wasKilled = false;
   #wasUnused = false;
+  #mayLackAcknowledged = false;
   #hadCorruptJournal = false;
   #previousBrokerEpoch: number | null = null;
   #ignoresCase = false;
@@ -194,6 +198,11 @@ export class LogDirectory {
     return this.#wasKilled;
   }
 
+  /** Whether the power failed under a broker that acknowledges writes before they are on disk, such as Apache Kafka. */
+  get mayLackAcknowledged(): boolean {
+    return this.#mayLackAcknowledged;
+  }
+
   /** Whether the directory had no `meta.properties` before this start: it is new or wiped. */
   get wasUnused(): boolean {
     return this.#wasUnused;
@@ -248,6 +257,8 @@ export class LogDirectory {
       }
       const wasKilled = marker === null && isSameBoot(disk, this.path);
       this.#wasKilled = wasKilled;
+      this.#mayLackAcknowledged = marker === null && !wasKilled &&
+        wasUsedWithoutJournal(disk, this.path);
       await this.#loadLogs({ wasKilled });
       if (this.#isSound) noteKernelLife(disk, this.path);
       else forgetKernelLife(disk, this.path);

@@ -36,10 +36,15 @@ function journalState(disk: Disk, directory: string): JournalState {
   }
   if (
     readCleanShutdown(disk, directory) !== null ||
-    unmarkedCheckpoints(disk, directory).length > 0 ||
-    isManifestWithoutJournal(disk, directory)
+    wasUsedWithoutJournal(disk, directory)
   ) return "stale";
   return isSameBoot(disk, directory) ? "cached" : "needed";
+}
+
+/** Whether Apache Kafka or a release before the journal has used the directory last. */
+export function wasUsedWithoutJournal(disk: Disk, directory: string): boolean {
+  return unmarkedCheckpoints(disk, directory).length > 0 ||
+    isManifestWithoutJournal(disk, directory);
 }
 
 export interface Replayed {
