@@ -155,7 +155,8 @@ def await_end_offset(consumer: Consumer, partition: TopicPartition) -> None:
     deadline = time.monotonic() + TIMEOUT_SECONDS
     while True:
         try:
-            consumer.get_watermark_offsets(partition, TIMEOUT_SECONDS)
+            # After a leader change, librdkafka waits for the whole timeout.
+            consumer.get_watermark_offsets(partition, 15)
             return
         except KafkaException:
             if time.monotonic() > deadline:
