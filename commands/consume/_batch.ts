@@ -63,20 +63,21 @@ export class Batch implements PrinterOutput {
     }
   }
 
-  /** As `deliverParts`, with a copy in one piece. */
-  deliver<T>(use: (bytes: Uint8Array) => Promise<T>): Promise<T> {
+  /** As `deliverParts`, with a copy in one piece. Other batches can use the pages meanwhile. */
+  async deliver<T>(use: (bytes: Uint8Array) => Promise<T>): Promise<T> {
     const { spareDocuments } = this.#owner;
-    return this.deliverParts(async (parts) => {
-      const document = spareDocuments.pop() ?? new PrintBuffer();
+    const document = spareDocuments.pop() ?? new PrintBuffer();
+    const bytes = await this.deliverParts((parts) => {
       const sizeBytes = parts.reduce((sum, part) => sum + part.length, 0);
-      const bytes = document.reserve(sizeBytes).subarray(0, sizeBytes);
-      parts.forEach((part, index) => bytes.set(part, index * PAGE_BYTES));
-      try {
-        return await use(bytes);
-      } finally {
-        spareDocuments.push(document);
-      }
+      const whole = document.reserve(sizeBytes).subarray(0, sizeBytes);
+      parts.forEach((part, index) => whole.set(part, index * PAGE_BYTES));
+      return Promise.resolve(whole);
     });
+    try {
+      return await use(bytes);
+    } finally {
+      spareDocuments.push(document);
+    }
   }
 
   sendIfFull(): undefined {
