@@ -24,8 +24,8 @@ import {
 } from "../../core/tools/copy/source_partitioner.ts";
 import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
 
-/** A larger topic is searched for a key only if a sample of its keys is not where kq would send them. */
-const SEARCHED_OFFSETS_MAX = 1_000_000;
+/** Reading more takes long enough to need a note. */
+const QUIET_OFFSETS_MAX = 1_000_000;
 const PARTITIONS_AT_ONCE = 8;
 
 interface CheckFlags extends HarmFlags {
@@ -98,16 +98,20 @@ export class TombstoneCheck {
         filter: null,
       },
     );
-    if (!isSingleTombstone || offsetCount > SEARCHED_OFFSETS_MAX) {
-      const { matches } = await testKeys(source, spans);
+    if (offsetCount > QUIET_OFFSETS_MAX) {
+      note(
+        `note: reading ${topic} to find where its keys are; --partition or -X partitioner=NAME skips that`,
+      );
+    }
+    if (!isSingleTombstone) {
+      // A sample would miss the keys of a second producer with another partitioner.
+      const { matches } = await testKeys(source, spans, Infinity);
       if (matches.includes("murmur2_random")) return null;
-      if (!isSingleTombstone) {
-        return matches.length === 1 && matches[0] !== "kafkajs_legacy"
-          ? `the keys of ${topic} follow ${
-            describePartitioner(matches[0])
-          }; pass -X partitioner=${matches[0]}`
-          : `the keys of ${topic} are not where kq would send them; send each with --key KEY --tombstone, which finds its partition`;
-      }
+      return matches.length === 1 && matches[0] !== "kafkajs_legacy"
+        ? `the keys of ${topic} follow ${
+          describePartitioner(matches[0])
+        }; pass -X partitioner=${matches[0]}`
+        : `the keys of ${topic} are not where kq would send them; send each with --key KEY --tombstone, which finds its partition`;
     }
     const found = await partitionsWithValue(source, spans, key);
     if (found.length > 1) {

@@ -64,3 +64,20 @@ Deno.test("tombstones for kq's own keys need nothing but Read", () =>
       0,
     );
   }));
+
+Deno.test("a list of tombstones notices one key of another partitioner among thousands", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq("topic create t -p 6 -r 1 -c cleanup.policy=compact");
+    const many = Array.from({ length: 4000 }, (_, id) => `k${id}:v\n`).join("");
+    await cluster.kq("produce t -k :", many);
+    await cluster.kq(
+      "produce t -k : -X partitioner=consistent_random",
+      "ada:private\n",
+    );
+    await cluster.kq("produce t -k :", many);
+    const { exitCode, stderr } = await cluster.attempt("produce t -k : -Z", {
+      stdin: "ada:\n",
+    });
+    match(stderr, /not where kq would send them/);
+    equal(exitCode, 1);
+  }));

@@ -6,7 +6,6 @@ import type { Span } from "../../client/topic_lookups.ts";
 import type { CopySource } from "./copy_source.ts";
 import { COPY_PARTITIONERS, type CopyPartitionerName } from "./partitioners.ts";
 
-/** How many offsets are tested at each end of a partition. */
 const SAMPLE_COUNT = 500;
 const PARTITIONS_AT_ONCE = 8;
 const REORDERS =
@@ -35,19 +34,21 @@ export function describePartitioner(name: CopyPartitionerName): string {
 /**
  * @param source Has no filter.
  * @param spans The committed offsets of every partition of the source.
+ * @param sampleCount How many offsets are tested at each end of a partition.
  */
 export async function testKeys(
   source: CopySource,
   spans: readonly Span[],
+  sampleCount: number = SAMPLE_COUNT,
 ): Promise<KeyTest> {
   let keyCount = 0, matches = [...CANDIDATES.keys()], formerMatches = matches;
   const ranges = spans.flatMap(({ start, end }, partition) => {
-    const middle = Math.min(start + SAMPLE_COUNT, end);
+    const middle = Math.min(start + sampleCount, end);
     return [
       { partition, next: start, end: middle, targetEnd: 0 },
       {
         partition,
-        next: Math.max(middle, end - SAMPLE_COUNT),
+        next: Math.max(middle, end - sampleCount),
         end,
         targetEnd: 0,
       },
