@@ -6,6 +6,12 @@ import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
 import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import { readText } from "../../core/tools/cli/read_text.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { deniedTopics } from "../../core/tools/access/permissions.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
+import {
+  SCHEMAS_TOPIC,
+  TopicRegistry,
+} from "../../core/processing/sql/registry/topic_registry.ts";
 import { SchemaError } from "../../core/processing/schemas/errors.ts";
 import { parseExactJson } from "../../core/processing/schemas/exact_json.ts";
 import { framed } from "../../core/processing/schemas/framing.ts";
@@ -140,7 +146,13 @@ async function topicSchema(
     context,
     config,
     flags,
-    (registry) => latestSchema(registry, subject),
+    async (registry) => {
+      const found = await latestSchema(registry, subject);
+      if (found === null && registry instanceof TopicRegistry) {
+        await requireSchemasTopic(context, config);
+      }
+      return found;
+    },
   ).catch((error) => {
     const code = exitCodeOf(error);
     // Without a cluster, the advice would not help.
@@ -158,6 +170,23 @@ async function topicSchema(
     );
   }
   return schema;
+}
+
+/** To a user who may not describe it, the topic looks as if it did not exist. */
+async function requireSchemasTopic(
+  context: CommandContext,
+  config: ReadonlyMap<string, string>,
+): Promise<void> {
+  const denied = await withAdminOf(
+    context,
+    new Map(config),
+    (admin) => deniedTopics(admin, "Read", [SCHEMAS_TOPIC]),
+  );
+  if (denied.size === 0) return;
+  throw new ExitError(
+    ExitCode.FAILED,
+    `this user may not read ${SCHEMAS_TOPIC}, so pass --schema-registry URL`,
+  );
 }
 
 async function schemaFor(
