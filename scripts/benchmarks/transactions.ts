@@ -222,7 +222,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
 }
 try {
   await timed("javac", [
-    ...["-cp", classPath, "-d", work],
+    ...["--release", "25", "-cp", classPath, "-d", work],
     fileURLToPath(
       new URL("./programs/TransactionLoad.java", import.meta.url),
     ),

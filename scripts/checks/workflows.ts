@@ -12,6 +12,6 @@ const python = await pythonWith("zizmor", ["zizmor==1.34.0"]);
 const workflows = [...filesOf(".github/workflows")];
 
 execFileSync(actionlint, workflows, { stdio: "inherit" });
-execFileSync(`${dirname(python)}/zizmor`, ["--offline", ...workflows], {
+execFileSync(`${dirname(python)}/zizmor`, ["--offline", ".github"], {
   stdio: "inherit",
 });

@@ -21,16 +21,16 @@ import { KAZOO_EDITS } from "./timing_edits.ts";
 const VERSION = "2.11.0";
 const REQUIREMENTS = [
   `kazoo==${VERSION}`,
-  "pytest==8.3.4",
-  "pytest-timeout==2.3.1",
+  "pytest==9.2.0",
+  "pytest-timeout==2.4.0",
   "pyjks==20.0.0",
   // The last ones with the API that its harness uses to create certificates.
   "pyopenssl==24.2.1",
   "cryptography==43.0.3",
-  "objgraph==3.6.2",
+  "objgraph==3.7.0",
   "pure-sasl==0.6.2",
-  "gevent==24.11.1",
-  "eventlet==0.38.2",
+  "gevent==26.9.0",
+  "eventlet==0.41.4",
 ];
 const LIST_FILE = new URL(
   "../../testdata/conformance/kazoo_passes.txt",

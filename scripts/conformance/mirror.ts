@@ -27,7 +27,7 @@ const BATCH = 40;
 
 const classPath = await mirrorMakerClassPath();
 if (classPath === null) {
-  throw new UnavailableError("needs Java 17, and Maven for the first run");
+  throw new UnavailableError("needs Java 25, and Maven for the first run");
 }
 const work = await Deno.makeTempDir({ prefix: "kq-mirror-" });
 const counts = { passed: 0, failed: 0 };

@@ -123,7 +123,6 @@ async function compare(tools: JavaTools, directory: string): Promise<void> {
   });
   await cluster.format();
   await cluster.startKq();
-  await tools.run("JavaTools$TrapSystemExit", []);
   for (const [name, text] of Object.entries(FILES)) {
     Deno.writeTextFileSync(`${directory}/${name}`, text);
   }

@@ -4,7 +4,7 @@
 //
 //   scripts/deno run -A scripts/kills/streams_group_kills.ts [--rounds N]
 //
-// Needs Java 17 and Maven. Exits with 1 if a check fails, and keeps the files.
+// Needs Java 25 and Maven. Exits with 1 if a check fails, and keeps the files.
 //
 // usage: scripts/deno run -A scripts/kills/streams_group_kills.ts --rounds 1
 

@@ -1,7 +1,7 @@
 // A Java word count in a streams group keeps exact counts while its broker is replaced:
 // Apache Kafka by kq and back, with the application running.
 //
-// Needs Java 17 and Maven. Exits with 1 if a check fails, and keeps the files.
+// Needs Java 25 and Maven. Exits with 1 if a check fails, and keeps the files.
 //
 // usage: scripts/deno run -A scripts/kills/streams_group_swaps.ts
 

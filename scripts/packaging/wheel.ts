@@ -30,7 +30,7 @@ License-File: ${NOTICES_FILE}
 Classifier: Framework :: Pytest
 Classifier: Operating System :: Microsoft :: Windows
 Classifier: Operating System :: POSIX
-Requires-Python: >=3.10
+Requires-Python: >=3.15
 Requires-Dist: deno==${Deno.version.deno}
 ${REPOSITORY_URL && `Project-URL: Source, ${REPOSITORY_URL}\n`}\
 Description-Content-Type: text/markdown

@@ -78,7 +78,10 @@ export async function compileLibrary(
   const [source, library] = [`${stem}.c`, `${stem}.so`];
   await Deno.writeTextFile(source, code);
   const { success, stderr } = await new Deno.Command("gcc", {
-    args: ["-shared", "-fPIC", "-O1", "-o", library, source, "-ldl"],
+    args: [
+      ...["-std=gnu23", "-shared", "-fPIC", "-O1"],
+      ...["-o", library, source, "-ldl"],
+    ],
     stderr: "piped",
   }).output();
   if (!success) throw new Error(new TextDecoder().decode(stderr));

@@ -66,6 +66,7 @@ export class LoadGenerator {
         SOURCES + name
       );
     await timed("cc", [
+      "-std=gnu23",
       "-O2",
       "-o",
       generator.program,

@@ -62,7 +62,7 @@ const secured = () =>
 
 async function startBroker(work: string): Promise<ManagedProcess> {
   await timed(await debianTool("gcc"), [
-    ...["-O1", "-shared", "-fPIC", "-o", `${work}/shim.so`],
+    ...["-std=gnu23", "-O1", "-shared", "-fPIC", "-o", `${work}/shim.so`],
     ...[`${import.meta.dirname}/shim.c`, "-ldl"],
   ]);
   await Deno.writeFile(`${work}/counts`, new Uint8Array(8 * COUNTERS.length));

@@ -57,12 +57,12 @@ class KafkaPythonMember(Member):
     def open(self):
         self.consumer = KafkaConsumer(**self.config, **PROBE)
         self.consumer.subscribe([self.topic], listener=Listener(self))
-        # A leader of 3.0.12 that is elected before it knows the topic assigns nothing, and stays with that. Unless the
+        # A leader of 3.0.13 that is elected before it knows the topic assigns nothing, and stays with that. Unless the
         # coordinator waits before the first rebalance, as it does by default, the topic may come too late.
         # This call always fetches metadata, and only that updates what the leader assigns from.
         self.consumer.topics()
         if not IS_OLD:
-            # If a join completes between two polls, 3.0.12 discards it and joins again, which can start another
+            # If a join completes between two polls, 3.0.13 discards it and joins again, which can start another
             # rebalance. So a poll waits for its join, as in 2.0.2.
             coordinator = self.consumer._coordinator
             join = coordinator.ensure_active_group

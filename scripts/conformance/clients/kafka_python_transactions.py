@@ -83,7 +83,7 @@ def transaction_operations(bootstrap, unsupported):
         topic = source["from"]
         producer = new_producer(transactionalId, 20000)
         consumer = new_consumer(group, [topic])
-        # A group leader of 3.0.12 that is elected before it knows the topic assigns nothing, and stays with that.
+        # A group leader of 3.0.13 that is elected before it knows the topic assigns nothing, and stays with that.
         consumer.partitions_for_topic(topic)
         place = TopicPartition(topic, 0)
         copied = aborted = 0

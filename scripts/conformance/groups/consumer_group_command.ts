@@ -34,7 +34,7 @@ function unfolded(line: string): string[] {
 /** The lines of an output without what differs from run to run. */
 export function normalised(text: string): string[] {
   return text.split("\n")
-    .filter((line) => !/^\s+at |^\s*$/.test(line))
+    .filter((line) => !/^\s+at |^\s+\.\.\. \d+ more|^\s*$/.test(line))
     .map((line) =>
       line
         .replaceAll(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, "UUID")

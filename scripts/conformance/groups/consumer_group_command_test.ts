@@ -7,7 +7,7 @@ Deno.test("ids, addresses, times and spaces are ignored", () => {
       "\ng   c-0a1b2c3d-0000-1111-2222-333344445555 /127.0.0.1 \n" +
         "g 127.0.0.1:9092 (1001)  range\n" +
         "x AAAAAAAAAAAAAAAAAAAAAA y\n --from-file /tmp/a-1.csv\n" +
-        "2026-11-22T01:02:03.004\n\tat some.Class\n",
+        "2026-11-22T01:02:03.004\n\tat some.Class\n\t... 9 more\n",
     ),
     [
       "g c-UUID /127.0.0.1",

@@ -192,7 +192,7 @@ function sorted(held: readonly (readonly number[])[]): string {
 async function javaMember(bootstrap: string): Promise<WorkerClient> {
   const classPath = await kafkaClassPath();
   if (classPath === null) {
-    throw new UnsupportedError("needs Java 17, and Maven for the first run");
+    throw new UnsupportedError("needs Java 25, and Maven for the first run");
   }
   const programPath = await withProgram(classPath, "GroupMember");
   const args = toolArgs(programPath, "GroupMember", [bootstrap]);

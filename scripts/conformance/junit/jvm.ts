@@ -39,7 +39,7 @@ export function requireNetworkNamespaces(): void {
 /** @throws {UnavailableError} If the jars could not be downloaded. */
 export function requireJars(classPath: string | null): string {
   if (classPath !== null) return classPath;
-  throw new UnavailableError("needs Java 17, and Maven for the first run");
+  throw new UnavailableError("needs Java 25, and Maven for the first run");
 }
 
 /** `kq KIND start`, for any working directory. */

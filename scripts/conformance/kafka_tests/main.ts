@@ -11,7 +11,7 @@
 //   --out DIR   keeps results and logs there, and continues an earlier run: only tests
 //               without a result, or with an unexpected one, are started
 //
-// KQ names the executable; a build starts much faster than the source. Needs Linux, Java 17
+// KQ names the executable; a build starts much faster than the source. Needs Linux, Java 25
 // and Maven. README.md in the parent folder explains the adapter.
 
 import { dirname } from "node:path";

@@ -67,7 +67,7 @@ export async function runAccess(
   progress(`== ${ACCESS}`);
   const classPath = await kafkaClassPath();
   if (classPath === null) {
-    const reason = "needs Java 17, and Maven for the first run";
+    const reason = "needs Java 25, and Maven for the first run";
     return [{ client: ACCESS, feature: "all", outcome: "skip", reason }];
   }
   const zookeeper = new ServerProcess(1, "zookeeper", `${work}/zk`, classPath);

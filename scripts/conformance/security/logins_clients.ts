@@ -210,18 +210,18 @@ export const loginClients: readonly LoginClient[] = [
   java("Java 3.9.1", kafkaClassPath),
   java("Java 4.1.0", newerClientsClassPath),
   kcat,
-  program("confluent-kafka 2.16.1", async () => [
-    await pythonWith("confluent-kafka-2.16.1", ["confluent-kafka==2.16.1"]),
+  program("confluent-kafka 2.16.2", async () => [
+    await pythonWith("confluent-kafka-2.16.2", ["confluent-kafka==2.16.2"]),
     source("confluent_logins.py"),
   ], librdkafkaConfig),
   kafkaPython("2.0.2"),
-  kafkaPython("3.0.12"),
+  kafkaPython("3.0.13"),
   program("kafkajs 2.2.4", async () => {
     const { node, directory } = await nodeWith(NODE_MODULES);
     return [node, source("kafkajs_logins.mjs"), directory];
   }),
   program(
-    "franz-go 1.22.3",
+    "franz-go 1.22.6",
     async () => [await findGo(), "run", "-C", source("franz_go"), "."],
   ),
   kq("kq by Java's keys", javaConfig),

@@ -3,7 +3,7 @@
 //
 // usage: scripts/deno run -A scripts/conformance/share_groups/main.ts [kq|kafka] [WORD…]
 //
-// Words select scenarios by name. Needs Java 17, Maven, Go and Python; a scenario that
+// Words select scenarios by name. Needs Java 25, Maven, Go and Python; a scenario that
 // cannot run counts as failed.
 
 import { BrokerProcess } from "../../harness/brokers/broker_process.ts";

@@ -3,9 +3,8 @@
 //
 // usage: scripts/deno run -A scripts/conformance/sql_clients/main.ts [WORD…]
 //
-// Words select clients by name. KQ names the kq to test. jetblack-ksql-dbapi needs
-// python3 3.12 or later, and the crate needs cargo. Each program gets the server's
-// address and exits with 0 if all its assertions hold.
+// Words select clients by name. KQ names the kq to test. The crate needs cargo.
+// Each program gets the server's address and exits with 0 if all its assertions hold.
 
 import { decodeUtf8Lossy } from "../../../core/platform/base/bytes.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
@@ -53,18 +52,16 @@ const CLIENTS: Readonly<Record<string, () => Promise<string[]>>> = {
   "PyPI ksql-python-ng 0.29.0.1": python(
     "ng",
     "ksql-python-ng==0.29.0.1",
-    "httpx==0.27.2",
+    "httpx==0.29.0",
   ),
   "PyPI ksqldb 1.0.1": python("ksqldb", "ksqldb==1.0.1"),
-  "PyPI jetblack-ksql-dbapi 0.1.0": async () => {
-    if (await failureOf(["python3", "-c", "type New = int"])) {
-      throw new UnavailableError("it takes Python 3.12");
-    }
-    return await python("dbapi", "jetblack-ksql-dbapi[httpx]==0.1.0")();
-  },
-  "PyPI confluent-kafka 2.16.1, serializers": python(
+  "PyPI jetblack-ksql-dbapi 0.2.1": python(
+    "dbapi",
+    "jetblack-ksql-dbapi[httpx]==0.2.1",
+  ),
+  "PyPI confluent-kafka 2.16.2, serializers": python(
     "serializers",
-    "confluent-kafka[avro,json,protobuf]==2.16.1",
+    "confluent-kafka[avro,json,protobuf]==2.16.2",
   ),
   "crate ksqldb 0.1.0-alpha.6": () =>
     Promise.resolve([

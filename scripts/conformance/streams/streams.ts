@@ -433,7 +433,7 @@ export async function runStreams(options: StreamsOptions): Promise<Cell[]> {
   options.progress(STREAMS);
   const classPath = await kafkaClassPath();
   if (classPath === null) {
-    const reason = "needs Java 17, and Maven for the first run";
+    const reason = "needs Java 25, and Maven for the first run";
     return [{
       client: STREAMS,
       feature: "everything",

@@ -26,10 +26,10 @@ function pythonClient(
 
 /** Optional packages of kafka-python. Without crc32c, it needs 5 s of CPU time for a batch of 10 MiB. */
 export const KAFKA_PYTHON_EXTRAS = [
-  "crc32c==2.7.1",
+  "crc32c==2.9.post0",
   "lz4==4.4.5",
   "python-snappy==0.7.3",
-  "zstandard==0.25.0",
+  "zstandard==0.26.0",
 ];
 /** Installed together. */
 export const NODE_MODULES = [
@@ -58,12 +58,12 @@ export const clientKinds: readonly ClientKind[] = [
     "kafka-python==2.0.2",
     ...KAFKA_PYTHON_EXTRAS,
   ]),
-  pythonClient("kafka-python 3.0.12", "kafka_python.py", [
-    "kafka-python==3.0.12",
+  pythonClient("kafka-python 3.0.13", "kafka_python.py", [
+    "kafka-python==3.0.13",
     ...KAFKA_PYTHON_EXTRAS,
   ]),
-  pythonClient("confluent-kafka 2.16.1", "confluent.py", [
-    "confluent-kafka==2.16.1",
+  pythonClient("confluent-kafka 2.16.2", "confluent.py", [
+    "confluent-kafka==2.16.2",
   ]),
   nodeClient("kafkajs 2.2.4", "kafkajs.mjs"),
   nodeClient("platformatic 2.12.1", "platformatic.mjs"),

@@ -78,7 +78,7 @@ export const javaTransactionKinds: readonly ClientKind[] = [
   open: async (bootstrap) => {
     const classPath = await (find as typeof kafkaClassPath)();
     if (classPath === null) {
-      throw new UnavailableError("needs Java 17, and Maven for the first run");
+      throw new UnavailableError("needs Java 25, and Maven for the first run");
     }
     return await javaTransactions(name as string, classPath, bootstrap);
   },

@@ -302,7 +302,7 @@ export async function zookeeperClassPath(): Promise<string> {
   const classPath = await kafkaClassPath();
   if (classPath === null) {
     throw new UnavailableError(
-      "Apache ZooKeeper takes Java 17, and Maven for the first run",
+      "Apache ZooKeeper takes Java 25, and Maven for the first run",
     );
   }
   return classPath;

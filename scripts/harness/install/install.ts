@@ -106,6 +106,13 @@ export async function debianTool(
   return installed;
 }
 
+const PYTHON_VERSION = "3.15";
+/** The last Python for each package that fails on the current one. It comes from conda-forge. */
+const OLDER_PYTHONS: Readonly<Record<string, string>> = {
+  // Its copy of `six` uses an import hook that Python 3.12 removed.
+  "kafka-python==2.0.2": "3.11",
+};
+
 /**
  * The Python of a virtual environment with these packages.
  *
@@ -115,9 +122,13 @@ export async function pythonWith(
   name: string,
   requirements: readonly string[],
 ): Promise<string> {
-  const directory = directoryFor(`python-${name}`, requirements);
+  const older = requirements.map((each) => OLDER_PYTHONS[each]).find(Boolean);
+  const python = older === undefined
+    ? `python${PYTHON_VERSION}`
+    : await condaTool(`python${older}`, `python=${older}`);
+  const directory = directoryFor(`python-${name}`, [python, ...requirements]);
   await once(directory, async () => {
-    await run("python3", ["-m", "venv", directory]);
+    await run(python, ["-m", "venv", directory]);
     await run(`${directory}/bin/python`, [
       "-m",
       "pip",

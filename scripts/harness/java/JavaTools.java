@@ -17,6 +17,12 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeTransform;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.invoke.MethodHandles;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -25,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import net.sourceforge.argparse4j.inf.ArgumentParser;
+import net.sourceforge.argparse4j.internal.HelpScreenException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -180,27 +187,21 @@ public class JavaTools {
         }
     }
 
-    /** After this has run, System.exit ends only the tool. argparse4j calls it for an invalid flag. */
-    public static class TrapSystemExit {
-        @SuppressWarnings("removal")
-        public static void main(String[] args) {
-            // The clients register MBeans, which the default policy denies.
-            java.security.Policy.setPolicy(new java.security.Policy() {
-                @Override
-                public boolean implies(java.security.ProtectionDomain domain, java.security.Permission permission) {
-                    return true;
-                }
-            });
-            System.setSecurityManager(new SecurityManager() {
-                @Override
-                public void checkPermission(java.security.Permission permission) {
-                }
-
-                @Override
-                public void checkExit(int code) {
-                    if (current.get() != null) exit(code, null);
-                }
-            });
+    /** argparse4j calls System.exit for an invalid flag. Loads its parser with calls of Kafka's Exit, which ends only the tool. */
+    private static void redirectParserExit() throws Exception {
+        Class<?> samePackage = HelpScreenException.class;
+        ClassFile files = ClassFile.of();
+        CodeTransform redirect = (code, element) -> {
+            if (element instanceof InvokeInstruction call
+                    && call.owner().name().equalsString("java/lang/System") && call.name().equalsString("exit")) {
+                code.invokestatic(ClassDesc.of(Exit.class.getName()), "exit", call.typeSymbol());
+            } else {
+                code.with(element);
+            }
+        };
+        try (InputStream parser = samePackage.getResourceAsStream("ArgumentParserImpl.class")) {
+            byte[] bytes = files.transformClass(files.parse(parser.readAllBytes()), ClassTransform.transformingMethodBodies(redirect));
+            MethodHandles.privateLookupIn(samePackage, MethodHandles.lookup()).defineClass(bytes);
         }
     }
 
@@ -211,6 +212,7 @@ public class JavaTools {
         System.setIn(new Input());
         System.setOut(new PrintStream(new Switch(false), true, StandardCharsets.UTF_8));
         System.setErr(new PrintStream(new Switch(true), true, StandardCharsets.UTF_8));
+        redirectParserExit();
         Exit.setExitProcedure(JavaTools::exit);
         Exit.setHaltProcedure(JavaTools::exit);
         Exit.setShutdownHookAdder((name, hook) -> current.get().addHook(hook));

@@ -4,6 +4,7 @@
 // The jars live in a cache (KQ_CACHE, else ~/.cache/kq); the first use fetches
 // them, which takes a JDK, Maven and about a minute.
 
+import { crc32OfText } from "../../../core/platform/base/crc32.ts";
 import { whileAlone } from "../install/install_lock.ts";
 import { ManagedProcess } from "../process.ts";
 import { writeProperties } from "../properties.ts";
@@ -74,7 +75,7 @@ export async function requireKafkaClassPath(
 ): Promise<string> {
   const classPath = await kafkaClassPath(version);
   if (classPath !== null) return classPath;
-  throw new UnavailableError("needs Java 17, and Maven for the first run");
+  throw new UnavailableError("needs Java 25, and Maven for the first run");
 }
 
 /**
@@ -164,27 +165,24 @@ async function fetchedJars(
   words: Readonly<Record<string, string>> = {},
 ): Promise<string | null> {
   if (!await succeeds("java", ["-version"])) return null;
-  return whileAlone(
-    `${cacheDirectory()}/${name}`,
-    () => fetchJars(name, pomName, words),
-  );
-}
-
-async function fetchJars(
-  name: string,
-  pomName: string,
-  words: Readonly<Record<string, string>>,
-): Promise<string | null> {
-  const directory = `${cacheDirectory()}/${name}`;
-  const libs = `${directory}/libs`;
   let pom = await Deno.readTextFile(
     new URL(`poms/${pomName}`, import.meta.url),
   );
   for (const [word, text] of Object.entries(words)) {
     pom = pom.replaceAll(`>${word}<`, `>${text}<`);
   }
-  const done = await Deno.readTextFile(`${libs}/.done`).catch(() => null);
-  if (done !== pom) {
+  // A changed POM gets a new directory, so that two versions of a jar never meet.
+  const hash = crc32OfText(pom).toString(16);
+  const directory = `${cacheDirectory()}/${name}-${hash}`;
+  return whileAlone(directory, () => fetchJars(directory, pom));
+}
+
+async function fetchJars(
+  directory: string,
+  pom: string,
+): Promise<string | null> {
+  const libs = `${directory}/libs`;
+  if (await Deno.stat(`${libs}/.done`).catch(() => null) === null) {
     await Deno.mkdir(directory, { recursive: true });
     await Deno.writeTextFile(`${directory}/pom.xml`, pom);
     const fetched = await runMaven([
@@ -200,7 +198,7 @@ async function fetchJars(
         await Deno.remove(`${libs}/${entry.name}`);
       }
     }
-    await Deno.writeTextFile(`${libs}/.done`, pom);
+    await Deno.writeTextFile(`${libs}/.done`, "");
   }
   return `${libs}/*`;
 }

@@ -6,6 +6,8 @@ import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cacheDirectory, SMALL_JVM } from "./apache_kafka.ts";
 
+const JAVAC_FLAGS = ["--release", "25", "-proc:none"];
+
 /**
  * Compiles `NAME.java` and returns the class path with class `NAME` in front.
  *
@@ -40,7 +42,7 @@ async function compileOnce(
   sources: Sources,
   classPath: string,
 ): Promise<string> {
-  const hash = createHash("sha256").update(classPath);
+  const hash = createHash("sha256").update(`${JAVAC_FLAGS} ${classPath}`);
   for (const source of sources.values()) hash.update(source);
   const directory = `${cacheDirectory()}/java-${name}-${
     hash.digest("hex").slice(0, 16)
@@ -66,9 +68,7 @@ async function compile(
   }
   const { success, stderr } = await new Deno.Command("javac", {
     args: [...SMALL_JVM.map((flag) => `-J${flag}`), ...[
-      "-proc:none",
-      "-encoding",
-      "UTF-8",
+      ...JAVAC_FLAGS,
       "-cp",
       classPath,
       "-d",

@@ -52,7 +52,6 @@ export class JavaTools {
       new LineProcess("Java", "java", [
         ...SMALL_JVM,
         "-Xmx1g",
-        "-Dfile.encoding=UTF-8",
         `-Dorg.slf4j.simpleLogger.defaultLogLevel=${logLevel}`,
         "-cp",
         programPath,

@@ -42,11 +42,11 @@ export const PROGRAMS: Readonly<
     ];
   },
   "librdkafka": async () => [
-    await pythonWith("confluent-kafka-2.16.1", ["confluent-kafka==2.16.1"]),
+    await pythonWith("confluent-kafka-2.16.2", ["confluent-kafka==2.16.2"]),
     pathOf("with_librdkafka.py"),
   ],
   "aiokafka": async () => [
-    await pythonWith("aiokafka", ["aiokafka==0.14.0"]),
+    await pythonWith("aiokafka", ["aiokafka==0.15.0"]),
     "-u",
     pathOf("with_aiokafka.py"),
   ],
