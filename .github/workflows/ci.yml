@@ -26,7 +26,7 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - uses: ./.github/actions/toolchains # zizmor: ignore[self-repository] actionlint rejects that syntax
       # The gate installs Debian packages and creates network namespaces.
       - run: |
           sudo git config --system --add safe.directory "$PWD"
@@ -39,7 +39,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - uses: ./.github/actions/toolchains # zizmor: ignore[self-repository] actionlint rejects that syntax
       - run: .ci/nightly --no-skip "the chart under restricted Pod Security"
         shell: bash -el {0}
 
@@ -69,6 +69,7 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
+      - uses: ./.github/actions/toolchains # zizmor: ignore[self-repository] actionlint rejects that syntax
       # The image takes its base from the machine's packages.
       - run: sudo apt-get update
       - run: xargs scripts/package <<<"$KINDS"
@@ -240,7 +241,7 @@ jobs:
           pattern: tested-*
           merge-multiple: true
           path: dist
-      - run: pipx install uv==0.14.0
+      - run: pipx install uv==0.14.1
       - run: scripts/publish pypi dist
 
   image:

@@ -44,7 +44,7 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - uses: ./.github/actions/toolchains # zizmor: ignore[self-repository] actionlint rejects that syntax
       # The runs install Debian packages and create network namespaces.
       - run: |
           sudo git config --system --add safe.directory "$PWD"
