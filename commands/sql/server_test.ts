@@ -157,13 +157,13 @@ const GUARDED = [
   "inter.broker.listener.name=PLAINTEXT",
   "sasl.enabled.mechanisms=PLAIN",
   "sasl.mechanism.inter.broker.protocol=PLAIN",
-  'listener.name.plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_ann="p:%";',
+  'listener.name.plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_ann=" p:%\\" ";',
   "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
   "super.users=User:admin",
 ];
 const ADMIN = [
   "security.protocol=SASL_PLAINTEXT",
-  "sasl.mechanism=PLAIN",
+  "sasl.mechanism=plain",
   "sasl.username=admin",
   "sasl.password=a",
 ].flatMap((each) => ["-X", each]);
@@ -201,7 +201,7 @@ Deno.test("over TLS, each user has the permissions that the cluster grants", () 
         text,
         url,
       ]);
-    const ann = (text: string) => as("ann", "p:%", text);
+    const ann = (text: string) => as("ann", ' p:%" ', text);
     equal(
       (await as(
         "admin",
@@ -218,7 +218,17 @@ Deno.test("over TLS, each user has the permissions that the cluster grants", () 
       (await runCommand(["sql", ...trust, "show topics", url])).stderr,
       /log in as/,
     );
-    match((await as("ann", "wrong", "show topics")).stderr, /no such user/);
+    // The server's own password is "a", and the spaces around ann's are a part of it.
+    for (
+      const [user, password] of [
+        ["ann", "a"],
+        ["ann", 'p:%"'],
+        ["admin", " "],
+        ["admin", " a"],
+      ]
+    ) {
+      match((await as(user, password, "show topics")).stderr, /no such user/);
+    }
     await broker.kq([
       "acl",
       "add",
@@ -255,6 +265,7 @@ Deno.test("over TLS, each user has the permissions that the cluster grants", () 
       const { exitCode, stderr } = await ann(text);
       equal(exitCode, ExitCode.REFUSED, `${text}: ${stderr}`);
     }
+    match((await ann("drop table zones")).stderr, /\bann is not authorized/);
   }));
 
 Deno.test("a pull query reports skipped records to kq sql", () =>
@@ -296,7 +307,7 @@ Deno.test("SQL and registry servers report their certificate's expiry to authent
       for (const url of [sql.url, /ready on (\S+)/.exec(process.stderr)![1]]) {
         const denied = await fetch(`${url}/metrics`, { client });
         equal(denied.status, 401, await denied.text());
-        const headers = { authorization: `Basic ${btoa("ann:p:%")}` };
+        const headers = { authorization: `Basic ${btoa('ann: p:%" ')}` };
         const response = await fetch(`${url}/metrics`, { client, headers });
         match(
           await response.text(),

@@ -4,6 +4,8 @@ import type { CommandContext } from "../cli/command.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import { readClientConfig } from "../../client/client_settings.ts";
 import { adminConfig } from "../../platform/config/client/client_config.ts";
+import { Secret } from "../../platform/config/secret.ts";
+import { passwordJaasLine } from "../../platform/security/sasl/jaas_logins.ts";
 import type { Address } from "../../platform/host/host.ts";
 import { Logins } from "../../processing/sql/server/authentication.ts";
 import { UserTopics } from "./user_topics.ts";
@@ -82,29 +84,26 @@ export function loginsOf(
       "--user-mechanism needs a SASL connection to the cluster, and cannot be used with --anonymous",
     );
   }
-  const mechanism = userMechanism ?? config.get("sasl.mechanisms") ??
-    config.get("sasl.mechanism") ?? "GSSAPI";
-  if (/GSSAPI|OAUTH|AWS_MSK_IAM/i.test(mechanism)) {
+  const mechanism = (userMechanism ?? config.get("sasl.mechanisms") ??
+    config.get("sasl.mechanism") ?? "GSSAPI").trim().toUpperCase();
+  if (/GSSAPI|OAUTH|AWS_MSK_IAM/.test(mechanism)) {
     throw new UsageError(
       `clients authenticate with a user name and password, which ${mechanism} ` +
         "does not support: use SCRAM, PLAIN or --anonymous",
     );
   }
-  const shared = [...config].filter(([key]) =>
-    !/^sasl\.(jaas\.config|mechanisms?)$/.test(key)
-  );
+  // The server's sasl.username and sasl.password would win over a user's JAAS config.
+  const shared = [...config].filter(([key]) => !key.startsWith("sasl."));
   return new Logins(
     (user, password) =>
       new UserTopics(
         context,
         new Map([...shared, ["sasl.mechanism", mechanism], [
-          "sasl.username",
-          user,
-        ], [
-          "sasl.password",
-          password,
+          "sasl.jaas.config",
+          passwordJaasLine(mechanism, user, new Secret(password)),
         ]]),
         timeout,
+        user,
       ),
     context.host.clock,
   );

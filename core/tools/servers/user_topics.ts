@@ -6,11 +6,21 @@ import {
   DeniedError,
   type TopicRight,
 } from "../../processing/sql/cluster/cluster.ts";
+import type { WaitContext } from "../cli/command.ts";
 import { SqlTopics } from "../sql_shell/topics.ts";
 
 const RIGHT_BITS = { READ: 1 << 3, WRITE: 1 << 4, DELETE: 1 << 6 };
 
 export class UserTopics extends SqlTopics {
+  constructor(
+    context: WaitContext,
+    config: ReadonlyMap<string, string>,
+    timeoutMs: number | undefined,
+    private readonly user: string,
+  ) {
+    super(context, config, timeoutMs);
+  }
+
   override async require(
     right: TopicRight,
     topic: string,
@@ -38,7 +48,7 @@ export class UserTopics extends SqlTopics {
       if (made.error === null) return;
     }
     throw new DeniedError(
-      `${this.config.get("sasl.username")} is not authorized to ${right} the ` +
+      `${this.user} is not authorized to ${right} the ` +
         `topic ${topic}; grant it with kq acl add`,
     );
   }
