@@ -81,7 +81,7 @@ const NOT_NEEDED: Readonly<Record<string, RegExp>> = {
   "the coordinators check reports it":
     /quorum: doctor --only health: DescribeQuorum is too old/,
   "the request only tells kq from Apache Kafka":
-    /doctor --only (open-listeners|versions): ReadMbeans is too old|broker demote .*: ReadMbeans is too old/,
+    /doctor --only (open-listeners|versions|upgrade): ReadMbeans is too old|broker demote .*: ReadMbeans is too old/,
   "this cluster has a coordinator ensemble, and no voters":
     /^ensemble: .*: (DescribeVoters is|DescribeQuorum is too old)/,
   "this cluster has no coordinator ensemble":

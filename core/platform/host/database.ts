@@ -39,6 +39,8 @@ export interface Databases {
   open(path: string): Database;
   /** Names of the databases in a directory, sorted; nothing if there is none. */
   list(directory: string): readonly string[];
+  /** Whether all users of the machine can read a database below a directory. Never fails. */
+  isReadByAll?(directory: string): boolean;
   /** Moves a closed database to an unused path in the same directory. */
   rename(path: string, to: string): void;
   /** Deletes a database; a missing one is fine. */

@@ -8,6 +8,7 @@ import { cpuCheck } from "./cpu_check.ts";
 import { dataChecks } from "./data_checks.ts";
 import { diskCheck } from "./disk_checks.ts";
 import { faultCheck } from "./fault_check.ts";
+import { folderCheck } from "./folder_check.ts";
 import { fsyncCheck } from "./fsync_check.ts";
 import { machineChecks } from "./machine_checks.ts";
 import { networkChecks } from "./network_checks.ts";
@@ -15,6 +16,7 @@ import { readerChecks } from "./consumer_checks.ts";
 import { redundancyChecks } from "./redundancy_checks.ts";
 import { securityChecks } from "./security_checks.ts";
 import { tieredCheck } from "./tiered_check.ts";
+import { upgradeCheck } from "./upgrade_check.ts";
 import { voterCheck } from "./voter_check.ts";
 import { topicChecks } from "./topic_checks.ts";
 import { retentionCheck } from "./retention_check.ts";
@@ -32,6 +34,7 @@ export const CHECKS: readonly Check[] = [
   faultCheck,
   ...securityChecks,
   ...aclChecks,
+  folderCheck,
   ...topicChecks,
   throttleCheck,
   ...redundancyChecks,
@@ -49,6 +52,7 @@ export const CHECKS: readonly Check[] = [
   cpuCheck,
   ...readerChecks,
   ...configChecks,
+  upgradeCheck,
   ...coordinatorChecks,
   voterCheck,
   idleBrokersCheck,

@@ -1,6 +1,7 @@
 // Each kq doctor check on real brokers: silent while they are healthy, then with a
 // problem injected.
 
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
   deepStrictEqual,
@@ -8,7 +9,7 @@ import {
   match,
   strictEqual,
 } from "node:assert/strict";
-import { createAdmin } from "../../client/admin.ts";
+import { ConfigSource, createAdmin } from "../../client/admin.ts";
 import { denoHost } from "../../platform/host/deno_host.ts";
 import { type Disk, sleep } from "../../platform/host/host.ts";
 import type { NameService } from "../../platform/host/name_service.ts";
@@ -38,6 +39,9 @@ import { waitUntil } from "../../testing/wait_until.ts";
 import { DAY_MS, examine } from "./check.ts";
 import { CHECKS } from "./checks.ts";
 import { ExaminedCluster } from "./examined_cluster.ts";
+import { upgradeCheck } from "./upgrade_check.ts";
+import { MANIFEST } from "../../log/manifest/manifest_file.ts";
+import { encodeCheckedJson } from "../../log/remote/checked_json.ts";
 import { voterCheck } from "./voter_check.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 import { readAcls } from "../access/acls.ts";
@@ -119,6 +123,93 @@ async function ofReleases(check: string, releases: string[], names = {}) {
     );
     admin.close();
     return rows.map(({ what }) => what).join("\n");
+  });
+}
+
+async function upgradeOfFile(scene: DoctorScene): Promise<void> {
+  const stop = await scene.broker();
+  await scene.kq("produce t", "a\n");
+  await stop();
+  const logs = `${scene.directory}/0`;
+  const notes = async (...lines: string[]) =>
+    await scene.kq([
+      "doctor",
+      "--only=upgrade",
+      ...configured(scene, `log.dirs=${logs}`, ...lines),
+    ]);
+  const member = "zookeeper.connect=127.0.0.1:1";
+  strictEqual(await notes(member), "");
+  // As 1.0.0 writes it.
+  Deno.writeFileSync(
+    `${logs}/${MANIFEST}`,
+    encodeCheckedJson({ logs: { "t-0": {} } }),
+  );
+  match(
+    await notes(),
+    /^upgrade: .* an fsync in .*, where the median is [\d.]+ ms; .*\n$/,
+  );
+  match(await notes(member), /fsync.*\n.*for each node.*\n.*from 1 to 2/);
+  const kept = [
+    "write.caching=true",
+    "default.replication.factor=1",
+    "min.insync.replicas=1",
+  ];
+  strictEqual(await notes(member, ...kept), "");
+}
+
+function upgradeOfCluster(): Promise<void> {
+  return withThreeNodes(async ({ world: { host }, kq }) => {
+    await kq("topic create three -r 3");
+    await kq("topic create two -r 2");
+    await kq("topic create own -r 3 -c min.insync.replicas=1");
+    strictEqual((await kq("doctor --only upgrade")).stdout, "");
+    const admin = createAdmin(host, { "bootstrap.servers": "n1:9092" });
+    /** The report if broker 2 lacks write.caching, as 1.0.0 does, and has these settings. */
+    const report = async (settings: Record<string, string>) => {
+      const cluster = await ExaminedCluster.open(
+        host,
+        {} as NameService,
+        admin,
+      );
+      const entriesOf = cluster.brokerEntries.bind(cluster);
+      cluster.brokerEntries = async (id) => {
+        const all = await entriesOf(id);
+        return id !== 2 ? all : [
+          ...all.filter(({ name }) => name !== "write.caching"),
+          ...Object.entries(settings).map(([name, value]) => (
+            { ...all[0], name, value, source: ConfigSource.staticBroker }
+          )),
+        ];
+      };
+      return (await examine([upgradeCheck], { cluster }))
+        .map(({ status, what }) => `${status}: ${what}`).join("\n");
+    };
+    match(
+      await report({}),
+      /^ok: .* from 1 to 2 for three; .*\nok: .* fsync on broker 2, .*\nok: .*for each node.*\nskipped: .*kq doctor FILE.*$/,
+    );
+    const oauth = {
+      "listeners": "OUT://:9092",
+      "listener.security.protocol.map": "OUT:SASL_SSL",
+      "sasl.enabled.mechanisms": "OAUTHBEARER",
+      "listener.name.out.sasl.oauthbearer.jwks.endpoint.url": "file:///keys",
+    };
+    match(
+      await report(oauth),
+      /^found: listener OUT of broker 2 .* any issuer$/m,
+    );
+    for (
+      const [key, value] of [["expected.issuer", "me"], [
+        "allow.unverified.issuer",
+        "true",
+      ]]
+    ) {
+      doesNotMatch(
+        await report({ ...oauth, [`sasl.oauthbearer.${key}`]: value }),
+        /found/,
+      );
+    }
+    admin.close();
   });
 }
 
@@ -277,6 +368,37 @@ const BREAKAGES: Record<string, Breakage> = {
       (await scene.run(["doctor", "--only", "health"])).stdout,
       /hide the others; the health of the hidden topics is unknown/,
     );
+  },
+  "open-folders": async (scene, found) => {
+    const site = `${scene.directory}/site`, logs = `${site}/my logs`;
+    const segment = `${logs}/broker.1001/t-0/00000000000000000000.log`;
+    Deno.mkdirSync(dirname(segment), { recursive: true });
+    Deno.writeTextFileSync(segment, "");
+    Deno.symlinkSync(logs, `${scene.directory}/link`);
+    const folders = [scene.directory, site, logs, dirname(segment)];
+    for (const path of [...folders, segment, `${logs}/broker.1001`]) {
+      Deno.chmodSync(path, 0o755);
+    }
+    const of = (path: string) => found(configured(scene, `log.dirs=${path}`));
+    strictEqual(await of(`${site}/new`), "");
+    for (const path of [...folders, segment]) {
+      Deno.chmodSync(path, 0o750);
+      strictEqual(await of(`${scene.directory}/link`), "", path);
+      Deno.chmodSync(path, 0o755);
+    }
+    const inImage = await new Deno.Command(KQ, {
+      args: [
+        "doctor",
+        "--only=open-folders",
+        ...configured(scene, `log.dirs=${logs}`),
+      ],
+      env: { KQ_IMAGE: "1" },
+    }).output();
+    strictEqual(inImage.code, 0);
+    const [what, fix] = (await of(logs)).split(" => ");
+    match(what, /^all users .* records in .*site.my logs$/);
+    await new Deno.Command("sh", { args: ["-c", fix] }).output();
+    strictEqual(await of(logs), "");
   },
   "min-insync": async (scene, found) => {
     await scene.broker();
@@ -581,6 +703,11 @@ const BREAKAGES: Record<string, Breakage> = {
       await ofReleases("versions", ["2.3", "0.10.2"]),
       /Kafka 2.3 on broker \d but Kafka 0.10.2 on broker \d/,
     );
+  },
+  upgrade: async (scene) => {
+    strictEqual(await ofReleases("upgrade", ["2.3", "0.10.2"]), "");
+    await upgradeOfFile(scene);
+    await upgradeOfCluster();
   },
   coordinators: async (scene, found) => {
     const connect = await scene.coordinator();

@@ -131,8 +131,12 @@ export class ExaminedCluster {
     return textsOf(await this.brokerEntries(id));
   }
 
-  /** Empty for a topic that has been deleted since. */
   async topicTexts(name: string): Promise<Texts> {
+    return textsOf(await this.topicEntries(name));
+  }
+
+  /** Empty for a topic that has been deleted since. */
+  async topicEntries(name: string): Promise<readonly ConfigEntry[]> {
     const all = await this.#once("topics", async () => {
       const type = ConfigResourceType.topic;
       const described = await this.admin.describeConfigs(
@@ -142,7 +146,7 @@ export class ExaminedCluster {
     });
     const { error, entries = [] } = all.get(name) ?? {};
     if (error && error.errorName !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-    return textsOf(entries);
+    return entries;
   }
 
   /** `null` if the broker is not kq. */

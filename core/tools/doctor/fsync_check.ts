@@ -43,10 +43,18 @@ export const fsyncCheck: Check = {
       async (path) =>
         findingsOf(
           `in ${path}`,
-          await probe(host, nearestFolder(host.disk, path)),
+          await probeSyncs(host, nearestFolder(host.disk, path)),
         ),
     ),
 };
+
+/** The median time of a broker's syncs; 0 if it has not synced yet. */
+export function brokerSyncMs(
+  cluster: ExaminedCluster,
+  id: number,
+): Promise<number> {
+  return cluster.measure(id, FLUSHES, "50thPercentile");
+}
 
 function findingsOf(where: string, { medianMs, p99Ms }: SyncTimes): Findings {
   if (p99Ms > P99_MAX_MS) {
@@ -114,7 +122,10 @@ function totalOf(
 }
 
 /** Times the syncs of small writes. */
-async function probe(host: Host, folder: string): Promise<SyncTimes> {
+export async function probeSyncs(
+  host: Host,
+  folder: string,
+): Promise<SyncTimes> {
   const { disk, clock } = host;
   const path = `${folder}/.kq-doctor-${host.random()}`;
   const file = disk.open(path, "secret");

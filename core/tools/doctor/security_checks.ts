@@ -54,7 +54,10 @@ import {
 import { ListenerTls } from "../../broker/auth/listener_tls.ts";
 import { tlsListeners } from "../../broker/lifecycle/check_settings.ts";
 import { kraftSettings } from "../../platform/config/broker/kraft_settings.ts";
-import { issuerWarning } from "../../platform/security/sasl/expected_issuer.ts";
+import {
+  issuerWarning,
+  lacksIssuer,
+} from "../../platform/security/sasl/expected_issuer.ts";
 import { peerProblem } from "../../platform/security/tls/own_certificate.ts";
 import type { ServerKeys } from "../../platform/security/tls/server_keys.ts";
 
@@ -119,6 +122,24 @@ function unsecuredOfBroker(texts: Texts): string[] {
   return bearerListeners({ config, texts: own })
     .filter(({ name }) => !hasSignedTokenSetting({ config, texts }, name))
     .map(({ name }) => unsecuredWarning(name));
+}
+
+/**
+ * The listeners of a kq broker that would fail `requireIssuer`.
+ *
+ * @param set The part of `texts` that is not a default of the broker's release.
+ */
+export function listenersWithoutIssuer(texts: Texts, set: Texts): string[] {
+  const own = new Map([
+    ...listenerTexts(texts, true),
+    ...[...set].filter(([key]) => key.includes("sasl.oauthbearer.")),
+  ]);
+  const config = readConfig(brokerConfig, own);
+  return bearerListeners({ config, texts: own }).map(({ name }) => name)
+    .filter((name) => {
+      const listener = configOfListener(config, own, name, "OAUTHBEARER");
+      return listener[JWKS] && lacksIssuer(listener);
+    });
 }
 
 async function openOfBroker(

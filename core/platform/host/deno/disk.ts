@@ -33,6 +33,7 @@ import {
 import { isAbsolutePath, resolvePath } from "../paths.ts";
 import { isWindows } from "./system.ts";
 import { warnIfUnprotected } from "./windows_secrets.ts";
+import { hasReadableFiles } from "../node/readable_files.ts";
 import { PRIVATE_DIRECTORY } from "../private_directory.ts";
 
 /** On Linux this file has a random id that lasts until the next boot; other systems lack it. */
@@ -338,6 +339,10 @@ export class DenoDisk implements Disk {
     } finally {
       directory.close();
     }
+  }
+
+  hasReadableFiles(folder: string, suffix: string): boolean {
+    return attempt("look at", folder, () => hasReadableFiles(folder, suffix));
   }
 
   absolutePath(path: string): string {

@@ -15,6 +15,7 @@ import type {
 } from "../database.ts";
 import { HostError } from "../host.ts";
 import { sqliteErrorKind } from "./sqlite_errors.ts";
+import { hasReadableFiles } from "./readable_files.ts";
 import { PRIVATE_DIRECTORY } from "../private_directory.ts";
 
 type Sqlite = typeof import("node:sqlite");
@@ -45,6 +46,14 @@ export function nodeDatabases(): Databases | null {
       if (!files.existsSync(directory)) return [];
       return files.readdirSync(directory)
         .filter((name) => /\.db$/.test(name)).sort();
+    },
+    isReadByAll(directory) {
+      try {
+        return hasReadableFiles(directory, ".db");
+      } catch {
+        // A sandbox may hide the folders above it.
+        return false;
+      }
     },
     rename(path, to) {
       guarded(path, () => {

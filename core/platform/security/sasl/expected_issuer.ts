@@ -22,9 +22,14 @@ export function issuerWarning(
       `set ${ISSUER} to the iss claim of your tokens`;
 }
 
-/** @throws {ConfigError} If the settings require an expected issuer, and there is none. */
+/** Whether the settings require an expected issuer, and there is none. */
+export function lacksIssuer(config: BrokerConfig): boolean {
+  return config[ISSUER] === null && !config[ALLOW];
+}
+
+/** @throws {ConfigError} If `lacksIssuer`. */
 export function requireIssuer(config: BrokerConfig, listener: string): void {
-  if (config[ISSUER] !== null || config[ALLOW]) return;
+  if (!lacksIssuer(config)) return;
   throw new ConfigError(
     `${ISSUER}: expected the iss claim of the tokens for listener ${listener}, got none: ` +
       `any issuer with the same signing keys would be accepted, which ${ALLOW}=false forbids`,

@@ -7,6 +7,7 @@
 // Several instances on one machine each take the first free N. Files that Apache Kafka
 // Streams keeps next to `kq` are left alone.
 
+import { quoted } from "../../../platform/base/command_call.ts";
 import {
   decodeUtf8,
   encodeBase64Url,
@@ -52,9 +53,10 @@ export class InstanceState {
     const { databases, directory, applicationId, randomBytes } = parts;
     this.#parts = parts;
     this.#databases = databases;
+    const folder = `${directory}/${applicationId}/kq`;
     [this.directory, this.#own] = firstFree(
       databases,
-      `${directory}/${applicationId}/kq`,
+      folder,
       applicationId,
     );
     const known = this.#own.get(TABLE, ID);
@@ -66,6 +68,13 @@ export class InstanceState {
       [APPLICATION, encodeUtf8(applicationId)],
     ]);
     this.#own.commit();
+    if (databases.isReadByAll?.(folder)) {
+      parts.onWarning(
+        `all users of this machine can read the state in ${folder}; run chmod o-rwx ${
+          quoted(folder)
+        }`,
+      );
+    }
   }
 
   /** The tasks that have state here. */

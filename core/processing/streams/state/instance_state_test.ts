@@ -51,3 +51,33 @@ Deno.test("each unreadable state file is set aside under a new name", () => {
   instance.close();
   Deno.removeSync(directory, { recursive: true });
 });
+
+Deno.test("an instance warns of existing state that all users can read", {
+  ignore: Deno.build.os === "windows",
+}, () => {
+  const directory = Deno.makeTempDirSync();
+  const folder = `${directory}/app/kq`;
+  const warnings = (): string[] => {
+    const lines: string[] = [];
+    new InstanceState({
+      databases: nodeDatabases()!,
+      directory,
+      applicationId: "app",
+      onWarning: (line) => lines.push(line),
+      randomBytes: (count) => new Uint8Array(count),
+    }).close();
+    return lines;
+  };
+  Deno.chmodSync(directory, 0o755);
+  deepEqual(warnings(), []);
+  // As 1.0.0 created them.
+  for (const path of ["..", ".", "1", "1/instance.db"]) {
+    Deno.chmodSync(`${folder}/${path}`, 0o755);
+  }
+  deepEqual(warnings(), [
+    `all users of this machine can read the state in ${folder}; run chmod o-rwx ${folder}`,
+  ]);
+  Deno.chmodSync(folder, 0o750);
+  deepEqual(warnings(), []);
+  Deno.removeSync(directory, { recursive: true });
+});

@@ -53,4 +53,5 @@ export const TESTED_ELSEWHERE:
       "core/testing/scenarios/ensemble_plans/plans_test.ts",
     ],
     ["coordinator_checks.ts: kq zk secure", "core/tools/doctor/checks_test.ts"],
+    ["upgrade_check.ts: kq doctor", "core/tools/doctor/checks_test.ts"],
   ];
