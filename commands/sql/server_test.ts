@@ -28,6 +28,8 @@ interface Scene {
   readonly broker: TestBroker;
   readonly directory: string;
   serve(...flags: string[]): Promise<SqlClient>;
+  /** What each server has logged until it was ready. */
+  readonly stderr: readonly string[];
 }
 
 async function withScene(
@@ -45,6 +47,7 @@ async function withScene(
     own.flatMap((each) => ["--override", each]),
   );
   const stops: (() => Promise<number>)[] = [];
+  const stderr: string[] = [];
   const serve = async (...flags: string[]) => {
     const process = new FakeProcess();
     const words =
@@ -59,10 +62,11 @@ async function withScene(
     stops.push(() => (process.signal("SIGTERM"), running));
     await until(host, () => /ready on|kq sql server:/.test(process.stderr));
     match(process.stderr, /ready on/);
+    stderr.push(process.stderr);
     return new SqlClient(/ready on (\S+)/.exec(process.stderr)![1]);
   };
   try {
-    await use({ broker, directory, serve });
+    await use({ broker, directory, serve, stderr });
   } finally {
     for (const stop of stops.reverse()) await stop();
     await broker.stop();
@@ -266,6 +270,22 @@ Deno.test("over TLS, each user has the permissions that the cluster grants", () 
       equal(exitCode, ExitCode.REFUSED, `${text}: ${stderr}`);
     }
     match((await ann("drop table zones")).stderr, /\bann is not authorized/);
+  }));
+
+Deno.test("a server warns of existing state that all users can read", () =>
+  withScene([], async ({ directory, serve, stderr }) => {
+    const folder = `${directory}/0/default_`;
+    Deno.mkdirSync(folder, { recursive: true });
+    Deno.writeTextFileSync(`${folder}/statements.sql`, "");
+    for (const path of ["../..", "..", ".", "statements.sql"]) {
+      Deno.chmodSync(`${folder}/${path}`, 0o755);
+    }
+    await serve();
+    await serve("--service-id", "new");
+    equal(
+      String(stderr.map((text) => /chmod o-rwx (.*)/.exec(text)?.[1])),
+      `${folder},`,
+    );
   }));
 
 Deno.test("a pull query reports skipped records to kq sql", () =>

@@ -69,11 +69,7 @@ export class InstanceState {
     ]);
     this.#own.commit();
     if (databases.isReadByAll?.(folder)) {
-      parts.onWarning(
-        `all users of this machine can read the state in ${folder}; run chmod o-rwx ${
-          quoted(folder)
-        }`,
-      );
+      parts.onWarning(readableStateWarning(folder));
     }
   }
 
@@ -162,6 +158,13 @@ export class InstanceState {
   close(): void {
     this.#own.close();
   }
+}
+
+/** For a folder that kq 1.0.0 has created with the mode 755. */
+export function readableStateWarning(folder: string): string {
+  return `all users of this machine can read the state in ${folder}; run chmod o-rwx ${
+    quoted(folder)
+  }`;
 }
 
 /** Deletes the state of an application's instances, except those that are running. */
