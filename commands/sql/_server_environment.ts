@@ -13,7 +13,6 @@ import { tooOld } from "../../core/platform/rpc/too_old.ts";
 import { Applications } from "../../core/processing/sql/server/applications.ts";
 import type { ServerWorld } from "../../core/processing/sql/server/world.ts";
 import { readableStateWarning } from "../../core/processing/streams/state/instance_state.ts";
-import { MemoryDatabases } from "../../core/processing/streams/state/memory_databases.ts";
 import { initProducerIdRequest } from "../../core/platform/wire/kafka/messages/init_producer_id.ts";
 import { openRegistry } from "../../core/tools/sql_shell/http_clients.ts";
 import type { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
@@ -40,7 +39,7 @@ export async function worldOf(
   if (host.disk.hasReadableFiles?.(directory, ".sql")) {
     note(readableStateWarning(directory));
   }
-  const databases = nodeDatabases() ?? new MemoryDatabases();
+  const databases = nodeDatabases();
   const { admin, config } = topics;
   return {
     serviceId,

@@ -8,7 +8,7 @@ import { TopicRegistry } from "../../core/processing/sql/registry/topic_registry
 import { Applications } from "../../core/processing/sql/server/applications.ts";
 import { Engine } from "../../core/processing/sql/server/engine.ts";
 import { Routes } from "../../core/processing/sql/server/routes.ts";
-import { MemoryDatabases } from "../../core/processing/streams/state/memory_databases.ts";
+import { MemoryDatabases } from "../../core/testing/fixtures/memory_databases.ts";
 import { withTerminal } from "../../core/testing/fixtures/sim_terminal.ts";
 import { SqlSession } from "../../core/testing/fixtures/sql_session.ts";
 import { request } from "../../core/testing/fixtures/sql_world.ts";

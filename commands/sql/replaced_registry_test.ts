@@ -14,6 +14,7 @@ import { schemaRegistry } from "../../core/processing/schemas/registry/serdes.ts
 import { serdes, streamsBuilder } from "../../core/processing/streams/mod.ts";
 import { createStreams } from "../../core/processing/streams/runtime/streams.ts";
 import { withTerminal } from "../../core/testing/fixtures/sim_terminal.ts";
+import { MemoryDatabases } from "../../core/testing/fixtures/memory_databases.ts";
 
 Deno.test("a persistent query registers its schemas again, and keeps its state", () => {
   const machine = simHost(1);
@@ -59,7 +60,7 @@ Deno.test("a stream application writes with the new id of its schema", () =>
     });
     builder.stream("in").to("out", { value });
     const streams = createStreams(
-      { ...host, databases: null },
+      { ...host, databases: new MemoryDatabases() },
       builder.build(),
       new Map([["bootstrap.servers", bootstrap], ["application.id", "copy"]]),
     );

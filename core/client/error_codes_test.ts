@@ -15,7 +15,7 @@ import { type Consumer, createConsumer } from "./consumer.ts";
 import { createGroupConsumer } from "./group_consumer.ts";
 import { createProducer } from "./producer.ts";
 import { createShareConsumer } from "./share/share_consumer.ts";
-import { MemoryDatabases } from "../processing/streams/state/memory_databases.ts";
+import { MemoryDatabases } from "../testing/fixtures/memory_databases.ts";
 
 const RUN_SECONDS = 8;
 const CONFIG = {

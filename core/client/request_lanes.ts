@@ -4,7 +4,6 @@
 // of them. So requests take turns on the main connection. If it stays busy, they move to one
 // connection for each API. A broker that responds quickly thus gets no additional connections.
 
-import { withResolvers } from "../platform/base/older_runtimes.ts";
 import { withDeadline } from "../platform/host/deadline.ts";
 import type { Clock } from "../platform/host/host.ts";
 import type { Lane } from "./broker_pool.ts";
@@ -45,7 +44,7 @@ export class RequestLanes {
       { sinceMs: nowMs, drained: Promise.resolve(), count: 0 };
     this.#queues.set(address, queue);
     const { drained } = queue;
-    const left = withResolvers<void>();
+    const left = Promise.withResolvers<void>();
     queue.drained = drained.then(() => left.promise);
     const waitMs = Math.min(
       queue.sinceMs + BUSY_MAX_MS - nowMs,

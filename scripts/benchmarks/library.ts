@@ -15,7 +15,7 @@ const CLIENTS = ["kq", "kafkajs", "platformatic"];
 
 const { node, directory } = await nodeWith([
   "kafkajs@2.2.4",
-  "@platformatic/kafka@2.12.1",
+  "@platformatic/kafka@2.20.0",
 ], "benchmark");
 await using bench = await shellBench(Deno.args[0] ?? "dist/kq");
 await bundle("library.ts", `${bench.work}/library.mjs`);

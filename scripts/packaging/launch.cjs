@@ -87,7 +87,7 @@ function fail({ message }) {
 }
 
 function run({ words, env }) {
-  // Newer versions of Node can leave this process to kq.
+  // Node can leave this process to kq. Deno, which may also run this file, cannot.
   if (!IS_WINDOWS) process.execve?.(words[0], words, env);
   const child = spawn(words[0], words.slice(1), { env, stdio: "inherit" });
   // A terminal sends Ctrl-C to kq too, and a second one would cut its cleanup short.

@@ -12,15 +12,12 @@ const MODULE_URL =
   '(typeof __filename === "string" ? process.getBuiltinModule("node:url").pathToFileURL(__filename).href : undefined)';
 /** It has no `require` either. */
 const BUILTIN_REQUIRE = /(?<![.\w])require\((?=\s*(\/\*.*?\*\/\s*)?"node:)/g;
-const NOT_IN_NODE_20 =
-  /\b((Map|Object)\.groupBy|Promise\.(withResolvers|try)|Array\.fromAsync)\(/;
 
 export async function buildLibrary(directory: string): Promise<void> {
   const sources = ENTRIES.map((name) => `${name}.ts`);
   const esm = await bundlesOf(sources);
   const commonJs = await bundlesOf(sources, "cjs");
   for (const [at, name] of ENTRIES.entries()) {
-    rejectNewerCalls(sources[at], esm[at].code);
     await Deno.writeTextFile(`${directory}/${name}.js`, esm[at].code);
     await Deno.writeTextFile(
       `${directory}/${name}.cjs`,
@@ -29,17 +26,6 @@ export async function buildLibrary(directory: string): Promise<void> {
     );
   }
   await buildDeclarations(directory);
-}
-
-function rejectNewerCalls(entry: string, code: string): void {
-  const newer = NOT_IN_NODE_20.exec(code);
-  if (newer !== null) {
-    throw new Error(
-      `The bundle of ${entry} calls ${
-        newer[1]
-      }, which Node 20 lacks: see core/platform/base/older_runtimes.ts`,
-    );
-  }
 }
 
 /** The declarations are CommonJS, because both module formats can import that. */

@@ -6,7 +6,6 @@
 
 import { backOffUntil, retry } from "../../platform/host/retry.ts";
 import { type Backoff, backoffMs } from "../../platform/base/backoff.ts";
-import { groupBy } from "../../platform/base/older_runtimes.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import { type Clock, HostError } from "../../platform/host/host.ts";
 import {
@@ -117,7 +116,7 @@ export class StatePersister {
       keyOf: ({ key }) => coordinatorKeyOf(key),
       send: (brokerId, calls) => {
         for (
-          const each of groupBy(
+          const each of Map.groupBy(
             calls,
             ({ api, key }) => `${api.key}:${key.groupId}`,
           ).values()
@@ -244,7 +243,7 @@ export class StatePersister {
   /** @param calls All for one API and one group. */
   async #send(brokerId: number, calls: readonly RemoteCall[]): Promise<void> {
     const topics = Array.from(
-      groupBy(calls, ({ key }) => key.topicId),
+      Map.groupBy(calls, ({ key }) => key.topicId),
       ([topicId, each]) => ({
         topicId,
         partitions: each.map(({ key, fields }) => ({

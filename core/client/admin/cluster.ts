@@ -3,7 +3,6 @@
 // Source: Kafka protocol guide, "DescribeCluster" (KIP-700), "DescribeLogDirs"
 // (KIP-113, KIP-827), "ApiVersions".
 
-import { groupBy } from "../../platform/base/older_runtimes.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -164,14 +163,14 @@ export async function alterReplicaLogDirs(
 ): Promise<(ReplicaDirectory & { readonly error: Error | null })[]> {
   await cluster.ensureNodes(options.deadlineMs);
   const errors = new Map<ReplicaDirectory, Error | null>();
-  const byBroker = groupBy(replicas, ({ brokerId }) => brokerId);
+  const byBroker = Map.groupBy(replicas, ({ brokerId }) => brokerId);
   await Promise.all([...byBroker].map(async ([brokerId, own]) => {
     try {
       const response = await cluster.callNode(
         brokerId,
         ALTER_REPLICA_LOG_DIRS,
         {
-          dirs: [...groupBy(own, ({ path }) => path)].map((
+          dirs: [...Map.groupBy(own, ({ path }) => path)].map((
             [path, inside],
           ) => ({
             path,

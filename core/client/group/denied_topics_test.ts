@@ -5,6 +5,7 @@ import { createGroupConsumer } from "../group_consumer.ts";
 import { createProducer } from "../producer.ts";
 import { createStreams } from "../../processing/streams/runtime/streams.ts";
 import { wordCount } from "../../testing/fixtures/streams_fixture.ts";
+import { MemoryDatabases } from "../../testing/fixtures/memory_databases.ts";
 
 const TENANT = {
   "bootstrap.servers": "b1:9093",
@@ -59,10 +60,14 @@ Deno.test("a denied topic fails a stream application, and a consumer with throw.
     });
     await consumer.close();
     await rejects(
-      createStreams({ ...host, databases: null }, wordCount("orders"), {
-        ...TENANT,
-        "application.id": "billing",
-      }).start(),
+      createStreams(
+        { ...host, databases: new MemoryDatabases() },
+        wordCount("orders"),
+        {
+          ...TENANT,
+          "application.id": "billing",
+        },
+      ).start(),
       /Not authorized.*orders/,
     );
   }));

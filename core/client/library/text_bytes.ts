@@ -7,7 +7,6 @@
 import { readRecord } from "../../platform/record/record.ts";
 
 const { Buffer } = process.getBuiltinModule("node:buffer");
-const { isDeepStrictEqual } = process.getBuiltinModule("node:util");
 
 class TextBytes extends Uint8Array {
   override toString(
@@ -44,41 +43,12 @@ class TextBytes extends Uint8Array {
     return textBytes(super.subarray(start, end));
   }
 }
-// Jest, Vitest and recent versions of node:assert compare constructors.
+// Jest, Vitest and node:assert compare constructors.
 TextBytes.prototype.constructor = Uint8Array;
 
-const METHODS = Object.entries(
-  Object.getOwnPropertyDescriptors(TextBytes.prototype),
-)
-  .filter(([name]) => name !== "constructor");
-
-const { moduleLoadList = [] } = process as { moduleLoadList?: string[] };
-let checkedModuleCount = 0;
-let needsOwnMethods = false;
-
-/**
- * Node 20's assertions compare prototypes, so there the methods must be own properties. Defining
- * them costs more than reading the record, which only a program that has loaded node:assert pays.
- */
-function comparesPrototypes(): boolean {
-  if (checkedModuleCount !== moduleLoadList.length) {
-    checkedModuleCount = moduleLoadList.length;
-    needsOwnMethods = moduleLoadList.includes("NativeModule assert") &&
-      !isDeepStrictEqual(new TextBytes(), new Uint8Array());
-  }
-  return needsOwnMethods;
-}
-
-/** @param view A view that no other code holds. */
 function textBytes(view: Uint8Array): Uint8Array<ArrayBuffer> {
-  const bytes = view as Uint8Array<ArrayBuffer>;
-  if (!comparesPrototypes()) {
-    return new TextBytes(bytes.buffer, bytes.byteOffset, bytes.length);
-  }
-  for (const [name, method] of METHODS) {
-    Object.defineProperty(bytes, name, method);
-  }
-  return bytes;
+  const { buffer, byteOffset, length } = view as Uint8Array<ArrayBuffer>;
+  return new TextBytes(buffer, byteOffset, length);
 }
 
 /** As `readRecord`, with bytes whose `toString` decodes them. */

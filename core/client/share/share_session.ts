@@ -7,7 +7,6 @@
 import { withUnknownOutcome } from "../../platform/base/change_outcome.ts";
 import { isUncertain } from "../change_attempts.ts";
 import { backoffMs } from "../../platform/base/backoff.ts";
-import { groupBy } from "../../platform/base/older_runtimes.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import { tooOld } from "../../platform/rpc/too_old.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -409,7 +408,7 @@ export class ShareSession {
 type Batches = Map<string, AcknowledgementBatch>;
 
 function topicsOf(places: readonly SharePartition[], batches: Batches) {
-  return [...groupBy(places, ({ topicId }) => topicId)].map((
+  return [...Map.groupBy(places, ({ topicId }) => topicId)].map((
     [topicId, partitions],
   ) => ({
     topicId,

@@ -59,8 +59,8 @@ function transform(
   for (let at = 0; at < source.length; at += SLICE_BYTES) {
     const result = cipher.update(source.subarray(at, at + SLICE_BYTES));
     target.set(result, at);
-    // Freeing it at once saves two fifths of the CPU time. Node 20 cannot.
+    // Freeing it at once saves two fifths of the CPU time.
     const buffer = result.buffer as ArrayBuffer;
-    if (result.length === buffer.byteLength) buffer.transfer?.(0);
+    if (result.length === buffer.byteLength) buffer.transfer(0);
   }
 }

@@ -1,12 +1,10 @@
 // Groups partitions by topic, which is how Kafka's requests and responses list them.
 
-import { groupBy } from "./older_runtimes.ts";
-
 /** Groups items by topic. Topics are in order of first appearance. */
 export function byTopic<T extends { readonly topic: string }>(
   items: Iterable<T>,
 ): Map<string, T[]> {
-  return groupBy(items, ({ topic }) => topic);
+  return Map.groupBy(items, ({ topic }) => topic);
 }
 
 /** Lists each topic's name with its partition numbers. */

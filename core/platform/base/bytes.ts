@@ -1,7 +1,6 @@
 // Joins byte arrays, and converts bytes to and from hex, base64 and UTF-8.
 
 import { newBytes } from "./new_bytes.ts";
-import { bytesOfText, hasByteText, textOfBytes } from "./older_runtimes.ts";
 
 /** No bytes. */
 export const NO_BYTES: Uint8Array<ArrayBuffer> = new Uint8Array(0);
@@ -154,7 +153,7 @@ export function encodeLatin1(text: string): Uint8Array<ArrayBuffer> {
 
 /** Lower-case hex. */
 export function encodeHex(bytes: Uint8Array): string {
-  return hasByteText ? bytes.toHex() : textOfBytes(bytes, "hex");
+  return bytes.toHex();
 }
 
 /**
@@ -163,12 +162,12 @@ export function encodeHex(bytes: Uint8Array): string {
  * @throws {SyntaxError} If the text is not hex.
  */
 export function decodeHex(text: string): Uint8Array<ArrayBuffer> {
-  return hasByteText ? Uint8Array.fromHex(text) : bytesOfText(text, "hex");
+  return Uint8Array.fromHex(text);
 }
 
 /** Base64 with padding. */
 export function encodeBase64(bytes: Uint8Array): string {
-  return hasByteText ? bytes.toBase64() : textOfBytes(bytes, "base64");
+  return bytes.toBase64();
 }
 
 /**
@@ -177,16 +176,12 @@ export function encodeBase64(bytes: Uint8Array): string {
  * @throws {SyntaxError} If the text is not base64.
  */
 export function decodeBase64(text: string): Uint8Array<ArrayBuffer> {
-  return hasByteText
-    ? Uint8Array.fromBase64(text)
-    : bytesOfText(text, "base64");
+  return Uint8Array.fromBase64(text);
 }
 
 /** Base64 for URLs without padding: how Kafka prints uuids. */
 export function encodeBase64Url(bytes: Uint8Array): string {
-  return hasByteText
-    ? bytes.toBase64({ alphabet: "base64url", omitPadding: true })
-    : textOfBytes(bytes, "base64url");
+  return bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 /**
@@ -195,7 +190,5 @@ export function encodeBase64Url(bytes: Uint8Array): string {
  * @throws {SyntaxError} If the text is not base64url.
  */
 export function decodeBase64Url(text: string): Uint8Array<ArrayBuffer> {
-  return hasByteText
-    ? Uint8Array.fromBase64(text, { alphabet: "base64url" })
-    : bytesOfText(text, "base64url");
+  return Uint8Array.fromBase64(text, { alphabet: "base64url" });
 }

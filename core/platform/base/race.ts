@@ -3,8 +3,6 @@
 // A reaction cannot be removed from a promise. With `Promise.race`, a promise that stays pending, such as a
 // stop signal or a quiet input, therefore keeps every race that it has lost, and that race's result.
 
-import { withResolvers } from "./older_runtimes.ts";
-
 interface Race {
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -17,7 +15,7 @@ const racesOf = new WeakMap<Promise<unknown>, Set<Race>>();
 export function race<T extends readonly unknown[] | []>(
   promises: T,
 ): Promise<Awaited<T[number]>> {
-  const { promise, resolve, reject } = withResolvers<unknown>();
+  const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   const entries = promises.map((each) => subscribe(Promise.resolve(each)));
   const leave = () => entries.forEach((races) => races.delete(entry));
   const entry: Race = {

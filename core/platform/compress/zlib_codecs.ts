@@ -23,10 +23,6 @@ const ZSTD_WINDOW_BYTES_MAX = 128 * 1024 * 1024;
 /** A reused decoder keeps its window, so it accepts only frames of the usual levels. */
 const REUSED_WINDOW_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Programs that use kq's client may run in an older Node, where it is missing. */
-const ZSTD_MISSING =
-  "Cannot use zstd: this runtime has none, Node has it from 22.15 on";
-
 let loaded: typeof import("node:zlib") | undefined;
 let gzipDecoder: ReusedStream | undefined;
 let gzipEncoder: ReusedStream | undefined;
@@ -96,7 +92,6 @@ export function compressZstd(
     const output = zstd().compress(bytes, scratch);
     if (output !== null) return output;
   }
-  assertHasZstd();
   const { zstdCompressSync, constants } = zlib();
   const options = {
     // Declared in the frame, it keeps the decoder from allocating a whole window.
@@ -115,7 +110,6 @@ export function decompressZstd(
   const reused = scratch &&
     decompressZstdInto(bytes, within(scratch, maxBytes));
   if (reused) return reused;
-  assertHasZstd();
   const parts: Uint8Array[] = [];
   let leftBytes = maxBytes;
   for (let position = 0; position < bytes.length || position === 0;) {
@@ -139,12 +133,7 @@ export function decompressZstd(
   return parts.length === 1 ? parts[0] : concatBytes(parts);
 }
 
-function assertHasZstd(): void {
-  if (zlib().zstdDecompressSync === undefined) throw new Error(ZSTD_MISSING);
-}
-
 function runtimeZstd(): FrameCodec {
-  assertHasZstd();
   const decoder = new ReusedStream(zlib().createZstdDecompress());
   let encoder: ReusedStream | undefined;
   return {

@@ -14,7 +14,7 @@ Deno.test("other users cannot enter a new folder for logs or state", {
       disk.makeDirectory(`${folder}/${name}`);
     }
     disk.makeDirectory(`${folder}/certs`, "public");
-    nodeDatabases()!.open(`${folder}/state/0_0.db`).close();
+    nodeDatabases().open(`${folder}/state/0_0.db`).close();
     const expected = {
       "existing": "755",
       "parent": "750",

@@ -36,7 +36,7 @@ export const NODE_MODULES = [
   "kafkajs@2.2.4",
   "kafkajs-snappy@1.1.0",
   "lz4-napi@2.10.0",
-  "@platformatic/kafka@2.12.1",
+  "@platformatic/kafka@2.20.0",
 ];
 
 function nodeClient(name: string, file: string): ClientKind {
@@ -66,5 +66,5 @@ export const clientKinds: readonly ClientKind[] = [
     "confluent-kafka==2.16.2",
   ]),
   nodeClient("kafkajs 2.2.4", "kafkajs.mjs"),
-  nodeClient("platformatic 2.12.1", "platformatic.mjs"),
+  nodeClient("platformatic 2.20.0", "platformatic.mjs"),
 ];

@@ -22,7 +22,7 @@ const files = process.argv.slice(2);
 const program = ts.createProgram(files, {
   strict: true,
   module: ts.ModuleKind.NodeNext,
-  target: ts.ScriptTarget.ES2022,
+  target: ts.ScriptTarget.ES2025,
   types: ["node"],
 });
 const checker = program.getTypeChecker();

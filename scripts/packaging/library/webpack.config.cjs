@@ -2,7 +2,7 @@
 
 module.exports = ["cjs", "mjs"].map((ending) => ({
   mode: "none",
-  target: "node20",
+  target: "node26",
   entry: `./bundled.${ending}`,
   output: {
     path: `${__dirname}/out`,

@@ -1,7 +1,7 @@
 # The installations of docs/start/installing.md with npm 12, pnpm, Yarn 4, Bun and uv, and the errors of those that cannot work.
 
 packed
-quietly npm install --prefix "$work/tools" node@24 npm@12 pnpm@12 @yarnpkg/cli-dist@4 bun@1
+quietly npm install --prefix "$work/tools" npm@12 pnpm@12 @yarnpkg/cli-dist@4 bun@1
 quietly python3 -m pip install --target "$work/tools/python" uv
 YARN_NPM_REGISTRY_SERVER=$(npm config get registry)
 export YARN_NPM_REGISTRY_SERVER YARN_ENABLE_TELEMETRY=0 YARN_GLOBAL_FOLDER="$work/yarn" UV_NATIVE_TLS=1 UV_PYTHON_DOWNLOADS=never

@@ -10,9 +10,9 @@ check_global_install "$package"
 
 cd "$work/program"
 echo '{ "name": "program", "private": true, "type": "module" }' >package.json
-quietly npm install "$package" typescript@5.9.3 @types/node@20.19.25
+quietly npm install "$package" typescript@7.1.2 @types/node@26.6.13
 cp "$root/scripts/packaging/example.ts" "$root/scripts/packaging/streams_example.ts" .
-quietly node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node --outDir compiled ./*.ts
+quietly node_modules/.bin/tsc --strict --module nodenext --target es2025 --types node --outDir compiled ./*.ts
 
 port=$(a_port)
 node_modules/.bin/kq broker start --override "listeners=PLAINTEXT://127.0.0.1:$port" --override "log.dirs=$work/data" \
@@ -23,12 +23,11 @@ wanted="created, TOPIC_ALREADY_EXISTS, 0, 1, two apples, a pear, two apples, a p
 expect "the library in Node" "$wanted" "$(output node compiled/example.js "127.0.0.1:$port" node 2>&1)"
 deno=$(ls node_modules/@deno/*/deno)
 expect "the library in Deno" "$wanted" "$(output "$deno" run --quiet --check -A example.ts "127.0.0.1:$port" deno 2>&1)"
-# Whether its state comes from the disk depends on Node's version.
-expect "streams in Node" "be: 4" "$(output node --no-warnings compiled/streams_example.js "127.0.0.1:$port" in-node state 2>&1 | sed 's/, from.*//')"
+expect "streams in Node" "be: 4, from the disk" "$(output node compiled/streams_example.js "127.0.0.1:$port" in-node state 2>&1)"
 expect "streams in Deno" "be: 4, from the disk" "$(output "$deno" run --quiet -A streams_example.ts "127.0.0.1:$port" in-deno state 2>&1)"
 
 # The examples of docs/develop/use-in-tests.md, as a user runs them.
-quietly npm install kafkajs@2.2.4 vitest@3.2.4
+quietly npm install kafkajs@2.2.4 vitest@5.1.2
 cp "$root"/examples/testing/*.test.* .
 succeeds "node:test" node --test node.test.mjs
 succeeds Vitest node_modules/.bin/vitest run vitest.test.mjs

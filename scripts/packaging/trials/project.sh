@@ -9,8 +9,10 @@ quietly npm install --no-audit --prefer-offline "$package"
 succeeds "the project's tests" npm test
 
 # A file whose result depends on tsconfig.json, and a logger with a worker thread.
-quietly npm install --no-audit --prefer-offline pino@10.1.0
+quietly npm install --no-audit --prefer-offline pino@10.4.0
 mkdir legacy
+# kq compiles such a file with the API that TypeScript has up to version 6.
+quietly npm install --no-audit --prefer-offline --prefix legacy typescript@6.0.3
 echo '{ "compilerOptions": { "target": "es2020", "experimentalDecorators": true } }' >legacy/tsconfig.json
 cat >legacy/app.ts <<'END'
 import { once } from "node:events";

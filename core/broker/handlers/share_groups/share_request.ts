@@ -1,7 +1,6 @@
 // What ShareFetch and ShareAcknowledge have in common: the member, its acknowledgements,
 // and the results by partition.
 
-import { groupBy } from "../../../platform/base/older_runtimes.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import {
   type AcknowledgementBatch,
@@ -223,7 +222,7 @@ export class ShareRequest {
       ) ?? NO_LEADER;
     };
     const responses = Array.from(
-      groupBy(this.#results.values(), ({ topicId }) => topicId),
+      Map.groupBy(this.#results.values(), ({ topicId }) => topicId),
       ([topicId, results]) => ({
         topicId,
         partitions: results.map((result) =>

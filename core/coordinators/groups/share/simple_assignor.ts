@@ -5,7 +5,6 @@
 //
 // Source: KIP-932.
 
-import { groupBy } from "../../../platform/base/older_runtimes.ts";
 import type { ShareAssignment } from "./share_group.ts";
 
 export interface AssignableTopic {
@@ -38,7 +37,10 @@ export function assignSimple(
     }
   }
   for (
-    const pool of groupBy(sorted, ({ memberIds }) => JSON.stringify(memberIds))
+    const pool of Map.groupBy(
+      sorted,
+      ({ memberIds }) => JSON.stringify(memberIds),
+    )
       .values()
   ) {
     const topicIds = new Set(pool.map(({ topicId }) => topicId));

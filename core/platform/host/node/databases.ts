@@ -1,5 +1,4 @@
-// Databases in SQLite, through the module that Deno and Node (from 22.13 on) have built
-// in, or a package with the same interface if the program has installed it.
+// Databases in SQLite, through the module that Deno and Node have built in.
 //
 // A commit ends in the page cache: it survives the process, and after a power cut the
 // database is that of an earlier commit, never half of one.
@@ -18,8 +17,6 @@ import { sqliteErrorKind } from "./sqlite_errors.ts";
 import { hasReadableFiles } from "./readable_files.ts";
 import { PRIVATE_DIRECTORY } from "../private_directory.ts";
 
-type Sqlite = typeof import("node:sqlite");
-
 /** Rows per write statement: at 64, a row takes a third of the time of a single write. */
 const ROWS_AT_ONCE = 64;
 /** The size of a database's SQLite page cache. */
@@ -29,10 +26,9 @@ const PREFIX = "t:";
 const EMPTY_BLOB = new Uint8Array(1).subarray(0, 0);
 const FILES_OF_DATABASE = ["", "-wal", "-shm", "-journal"];
 
-/** The databases of this machine; `null` if the runtime has no SQLite. */
-export function nodeDatabases(): Databases | null {
-  const sqlite = process.getBuiltinModule("node:sqlite") ?? installedSqlite();
-  if (sqlite === null) return null;
+/** The databases of this machine. */
+export function nodeDatabases(): Databases {
+  const sqlite = process.getBuiltinModule("node:sqlite");
   const files = process.getBuiltinModule("node:fs");
   const { dirname } = process.getBuiltinModule("node:path");
   return {
@@ -72,38 +68,6 @@ export function nodeDatabases(): Databases | null {
       });
     },
   };
-}
-
-function installedSqlite(): Sqlite | null {
-  const { createRequire } = process.getBuiltinModule("node:module");
-  try {
-    return withPromptClose(
-      // A bundle in another module format has no URL.
-      createRequire(import.meta.url ?? `${process.cwd()}/`)(
-        "@photostructure/sqlite",
-      ),
-    );
-  } catch (error) {
-    if ((error as { code?: string }).code === "MODULE_NOT_FOUND") return null;
-    throw error;
-  }
-}
-
-/** The package keeps a closed file locked until its statements are collected. */
-function withPromptClose(sqlite: Sqlite): Sqlite {
-  class DatabaseSync extends sqlite.DatabaseSync {
-    override close = () => {
-      try {
-        if (this.isTransaction) this.exec("ROLLBACK");
-        this.exec(`PRAGMA journal_mode=DELETE;
-          PRAGMA locking_mode=NORMAL;
-          SELECT count(*) FROM sqlite_master;`);
-      } finally {
-        super.close();
-      }
-    };
-  }
-  return { ...sqlite, DatabaseSync };
 }
 
 /** Node treats an empty array without backing memory as NULL. */

@@ -8,6 +8,12 @@ import { systemHost } from "../system_host.ts";
 
 /** This machine, without its disks. */
 export function nodeHost(): LibraryHost {
+  // npm only warns about `engines`, and an older Node would fail in the middle of a request.
+  if (!("toHex" in Uint8Array.prototype)) {
+    throw new Error(
+      `kq's library cannot run on Node ${process.versions.node}: use Node 26 or later`,
+    );
+  }
   return {
     ...systemHost,
     net: new NodeNet(),

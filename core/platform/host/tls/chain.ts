@@ -11,7 +11,6 @@
 // Source: RFC 5280, "Certification Path Validation".
 
 import { OLDEST_TLS_DENO } from "./old_deno.ts";
-import { groupBy } from "../../base/older_runtimes.ts";
 import { bytesEqual, decodeBase64 } from "../../base/bytes.ts";
 import { derValues, readOid, Tag } from "../../base/der.ts";
 import { hostsText, namesHost } from "./names.ts";
@@ -96,7 +95,7 @@ function trustStoreOf(authorities: string | null): TrustStore {
       }
     },
   );
-  store = groupBy(entries, ({ subject }) => nameKey(subject));
+  store = Map.groupBy(entries, ({ subject }) => nameKey(subject));
   if (trustStores.size >= TRUST_STORES_MAX) trustStores.clear();
   trustStores.set(authorities, store);
   return store;

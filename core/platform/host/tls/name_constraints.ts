@@ -4,7 +4,6 @@
 
 import { decodeLatin1 } from "../../base/bytes.ts";
 import { derValues } from "../../base/der.ts";
-import { groupBy } from "../../base/older_runtimes.ts";
 import { altNames, dnsNames, lower, NameKind } from "./names.ts";
 import {
   type Certificate,
@@ -64,7 +63,7 @@ function isNotExcluded(name: Name, bases: readonly Uint8Array[]): boolean {
 /** The bases of a list of subtrees, by their `NameKind`. */
 function basesByKind(subtrees: Uint8Array): [number, Uint8Array[]][] {
   const bases = derValues(subtrees).map((tree) => derValues(tree.content)[0]);
-  return [...groupBy(bases, ({ tag }) => tag)].map(([kind, group]) => [
+  return [...Map.groupBy(bases, ({ tag }) => tag)].map(([kind, group]) => [
     kind,
     group.map(({ content }) => content),
   ]);

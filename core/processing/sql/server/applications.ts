@@ -276,9 +276,7 @@ export class Applications implements Runner {
     const { admin, host, directory, note } = this.#options;
     const group = this.#groupOf(id);
     try {
-      if (host.databases !== null) {
-        removeInstanceStates(host.databases, directory, group);
-      }
+      removeInstanceStates(host.databases, directory, group);
       const [{ error }] = await admin.deleteGroups([group]);
       // The last server that stops it does the rest.
       if (

@@ -2,7 +2,6 @@
 
 import type { Admin } from "../../../client/admin.ts";
 import { partitionKey } from "../../../client/metadata.ts";
-import { groupBy } from "../../../platform/base/older_runtimes.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import type { Clock } from "../../../platform/host/host.ts";
 import { topicsToRead } from "../../streams/runtime/assignment/subscription.ts";
@@ -66,7 +65,10 @@ export async function readBacklog(
   const unclear = lagging.filter((input) =>
     Math.abs(wallMs - now.of(input).partitionMs) > liveMs
   );
-  const byReader = groupBy(unclear, ({ group, topic }) => `${group} ${topic}`);
+  const byReader = Map.groupBy(
+    unclear,
+    ({ group, topic }) => `${group} ${topic}`,
+  );
   for (const places of byReader.values()) {
     const partitionCount = counts.get(places[0].topic)!;
     for await (

@@ -15,7 +15,7 @@ import {
 } from "../../../testing/fixtures/sim_sql_server.ts";
 import { request } from "../../../testing/fixtures/sql_world.ts";
 import { SimRandom } from "../../../testing/sim/random.ts";
-import { MemoryDatabases } from "../../streams/state/memory_databases.ts";
+import { MemoryDatabases } from "../../../testing/fixtures/memory_databases.ts";
 import { SortedChanges } from "./sorted_changes.ts";
 
 const DAY_MS = 86_400_000;

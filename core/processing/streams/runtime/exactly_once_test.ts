@@ -19,7 +19,7 @@ import {
 import { withTenants } from "../../../testing/fixtures/tenant_world.ts";
 import { simHost } from "../../../testing/sim/host.ts";
 import { serdes, streamsBuilder } from "../mod.ts";
-import { MemoryDatabases } from "../state/memory_databases.ts";
+import { MemoryDatabases } from "../../../testing/fixtures/memory_databases.ts";
 import { CommitTimes } from "./commit_times.ts";
 import { readStreamsSettings, type StreamsSettings } from "./settings.ts";
 import { createStreams, type Runnable } from "./streams.ts";

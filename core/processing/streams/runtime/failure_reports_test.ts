@@ -6,6 +6,7 @@ import { sleep } from "../../../platform/host/host.ts";
 import { withBrokers } from "../../../testing/fixtures/broker_world.ts";
 import { serdes, streamsBuilder } from "../mod.ts";
 import { createStreams, type Hooks, type Streams } from "./streams.ts";
+import { MemoryDatabases } from "../../../testing/fixtures/memory_databases.ts";
 
 Deno.test("a failure crashes a program that does not watch, and restarts back off", () =>
   withBrokers(1, async (world) => {
@@ -24,7 +25,7 @@ Deno.test("a failure crashes a program that does not watch, and restarts back of
       const streams = createStreams(
         {
           ...host,
-          databases: null,
+          databases: new MemoryDatabases(),
           crash: ({ message }) => crashes.push(`${id}: ${message}`),
           failAtExit() {
             failedExits.add(id);

@@ -17,7 +17,6 @@ import type { LibraryHost } from "../../../platform/host/library_host.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { InstanceMeters } from "../metrics/instance_meters.ts";
 import type { StreamsMetric } from "../metrics/meters.ts";
-import { MemoryDatabases } from "../state/memory_databases.ts";
 import { InstanceState } from "../state/instance_state.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
 import { GlobalTopicRecreated, isLossOfPlace, isOutage } from "./failures.ts";
@@ -33,8 +32,7 @@ export type { Decision, Hooks, StreamsState };
 
 /** What an application needs from its host. */
 export interface StreamsHost extends LibraryHost {
-  /** `null` if there are none: state is then restored from the changelogs at each start. */
-  readonly databases: Databases | null;
+  readonly databases: Databases;
 }
 
 /** A topology that is ready to run. */
@@ -183,11 +181,10 @@ export class Streams {
 
   async #live(): Promise<void> {
     const { applicationId, config } = this.#settings;
-    const memory = new MemoryDatabases();
     let instance: InstanceState | null = null;
     try {
       instance = new InstanceState({
-        databases: this.#host.databases ?? memory,
+        databases: this.#host.databases,
         directory: config["state.dir"],
         applicationId,
         onWarning: (message) => this.#warn(message),

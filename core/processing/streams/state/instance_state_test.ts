@@ -1,7 +1,7 @@
 import { deepEqual, notEqual } from "node:assert/strict";
 import { nodeDatabases } from "../../../platform/host/node/databases.ts";
 import { InstanceState } from "./instance_state.ts";
-import { MemoryDatabases } from "./memory_databases.ts";
+import { MemoryDatabases } from "../../../testing/fixtures/memory_databases.ts";
 
 Deno.test("applications whose ids differ only in case keep their own state on a file system that ignores case", () => {
   const memory = new MemoryDatabases();
@@ -30,7 +30,7 @@ Deno.test("applications whose ids differ only in case keep their own state on a 
 Deno.test("each unreadable state file is set aside under a new name", () => {
   const directory = Deno.makeTempDirSync();
   const instance = new InstanceState({
-    databases: nodeDatabases()!,
+    databases: nodeDatabases(),
     directory,
     applicationId: "app",
     onWarning() {},

@@ -4,7 +4,7 @@ import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { Databases } from "../../../platform/host/database.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import { nodeDatabases } from "../../../platform/host/node/databases.ts";
-import { MemoryDatabases } from "./memory_databases.ts";
+import { MemoryDatabases } from "../../../testing/fixtures/memory_databases.ts";
 import { TaskState } from "./task_state.ts";
 
 /** Runs a test with the databases of this machine, and with those in memory. */
@@ -15,7 +15,7 @@ function withBoth(
   Deno.test(`${name} (SQLite)`, () => {
     const directory = Deno.makeTempDirSync();
     try {
-      job(nodeDatabases()!, directory);
+      job(nodeDatabases(), directory);
     } finally {
       Deno.removeSync(directory, { recursive: true });
     }
@@ -145,7 +145,7 @@ Deno.test("a file that is not a database is rejected, and the error names it", (
   const path = Deno.makeTempFileSync();
   Deno.writeTextFileSync(path, "no database ".repeat(1000));
   throws(
-    () => nodeDatabases()!.open(path),
+    () => nodeDatabases().open(path),
     (error) => {
       ok(error instanceof HostError && error.kind === "io");
       return error.message === `${path}: file is not a database`;

@@ -14,7 +14,7 @@ import { respondFrom } from "../../../processing/schemas/registry/registry_serve
 import { TopicRegistry } from "../../../processing/sql/registry/topic_registry.ts";
 import { serdes, streamsBuilder } from "../../../processing/streams/mod.ts";
 import { createStreams } from "../../../processing/streams/runtime/streams.ts";
-import { MemoryDatabases } from "../../../processing/streams/state/memory_databases.ts";
+import { MemoryDatabases } from "../../fixtures/memory_databases.ts";
 import { runJobs } from "../../../tools/console_runner/runner_jobs.ts";
 import { SqlTopics } from "../../../tools/sql_shell/topics.ts";
 import { FakeProcess } from "../../fakes/fake_process.ts";

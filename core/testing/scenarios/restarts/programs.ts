@@ -22,6 +22,7 @@ import {
   schemaOf,
   type Site,
 } from "./site.ts";
+import { MemoryDatabases } from "../../fixtures/memory_databases.ts";
 
 export interface Program {
   /** Resolves with the reason if the program ends. */
@@ -225,7 +226,7 @@ export const libraryPrograms = (): [string, Starter][] => [
       row!.name
     ).to("streamed", { value: serdes.string });
     const streams = createStreams(
-      { ...site.host, databases: null },
+      { ...site.host, databases: new MemoryDatabases() },
       builder.build(),
       { ...CLIENT, "application.id": "copy" },
     );

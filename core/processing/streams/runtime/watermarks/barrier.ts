@@ -4,7 +4,6 @@
 // repartition topic, read after the commits of its writers, form a barrier: the records
 // behind it come from input behind those commits, whose partition times are known.
 
-import { groupBy } from "../../../../platform/base/older_runtimes.ts";
 import type { Input, Progress, Snapshot } from "./progress.ts";
 import type { Upstream } from "./upstream.ts";
 
@@ -130,7 +129,7 @@ export function stalledGroups(
 ): string[] {
   const limitMs = Math.max(...inputs.map((place) => now.of(place).endSinceMs)) -
     STALLED_MS;
-  return [...groupBy([...sources, ...stages.flat()], ({ group }) => group)]
+  return [...Map.groupBy([...sources, ...stages.flat()], ({ group }) => group)]
     .filter(([group, places]) =>
       group !== inputs[0].group &&
       places.every((place) => now.of(place).offsetSinceMs <= limitMs) &&

@@ -8,7 +8,6 @@ import { partitionKey } from "../../../../client/metadata.ts";
 import { MetadataKey } from "../../task/event_times.ts";
 import { decodeOffsetMetadata } from "../offset_metadata.ts";
 import type { Place } from "../work_plan.ts";
-import { groupBy } from "../../../../platform/base/older_runtimes.ts";
 
 const REQUEST = { timeoutMs: 5000 };
 
@@ -96,7 +95,7 @@ export async function readSnapshot(
   inputs: readonly Input[],
   previous?: Snapshot,
 ): Promise<Snapshot> {
-  const groups = [...groupBy(inputs, ({ group }) => group)].map((
+  const groups = [...Map.groupBy(inputs, ({ group }) => group)].map((
     [group, own],
   ) => ({ group, partitions: distinct(own) }));
   const committed = (await admin.listGroupOffsets(groups, REQUEST)).flatMap(

@@ -10,7 +10,6 @@ import { inputCounts } from "./pipeline.ts";
 import { readSnapshot, type Snapshot } from "./progress.ts";
 import { tableUpstreamOf } from "./upstream.ts";
 import type { WatermarksParts } from "./watermarks.ts";
-import { groupBy } from "../../../../platform/base/older_runtimes.ts";
 
 const INTERVAL_MS = 250;
 /** A paused or failed feeder must not stop a join for good. This is longer than a session timeout. */
@@ -46,7 +45,7 @@ export class TableLoads {
     const nowMs = clock.monotonicMs();
     const started = tasks.filter((task) => !this.#known.has(task));
     for (
-      const tasks of groupBy(started, ({ subtopology }) => subtopology)
+      const tasks of Map.groupBy(started, ({ subtopology }) => subtopology)
         .values()
     ) {
       for (const task of tasks) this.#begin(task);
