@@ -1,7 +1,7 @@
 // The everyday commands do what the operator meant: patterns, previews, units and hints.
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { didYouMean } from "../core/platform/config/did_you_mean.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import { TestBroker } from "../core/testing/fixtures/broker_fixture.ts";
@@ -185,7 +185,7 @@ test("settings take units, which only a terminal shows", async (cluster) => {
     await typed(cluster, "topic alter t -c retention.hours=24"),
     /write retention.ms=24h/,
   );
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.constantFrom("retention.ms", "retention.bytes"),
     fc.integer({ min: -1, max: 100_000 }),
     fc.constantFrom(1, 1000, 1024, 3_600_000, 2 ** 30),

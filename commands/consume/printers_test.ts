@@ -2,7 +2,7 @@
 // record and using the string functions.
 
 import { deepEqual, equal } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { isFormula } from "../../core/platform/base/csv.ts";
 import { toInt64 } from "../../core/platform/base/int64.ts";
@@ -119,7 +119,7 @@ function csvOf(record: PrintedRecord, guard: (text: string) => string): string {
 for (const output of ["ndjson", "csv", "raw-csv", "text"] as const) {
   Deno.test(`-o ${output} prints any record as the string functions would`, () =>
     fc.assert(
-      fc.asyncProperty(fc.array(batches, { maxLength: 3 }), async (all) => {
+      fc.property(fc.array(batches, { maxLength: 3 }), async (all) => {
         const process = new FakeProcess(), out = new Output(process);
         const printer = recordPrinter(out, output, FORMAT);
         let expected = output.endsWith("csv") ? `${COLUMNS}\n` : "";

@@ -2,7 +2,7 @@
 // groups on both clusters. A consumer verifies what the commands report.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { withKafkaSource } from "../../core/testing/fixtures/kafka_source.ts";
 import {
   type MirrorWorld,
@@ -335,7 +335,7 @@ const histories = fc.array(
 
 function runHistories(keepsOffsets: boolean): Promise<void> {
   return fc.assert(
-    fc.asyncProperty(
+    fc.property(
       histories,
       (steps) =>
         withSites({ keys: [`keep.offsets=${keepsOffsets}`] }, async (world) => {
@@ -357,7 +357,7 @@ function runHistories(keepsOffsets: boolean): Promise<void> {
           await model.settle();
         }),
     ),
-    { numRuns: caseCount(1, 12), endOnFailure: true, unbiased: true },
+    { numRuns: caseCount(1, 12), endOnFailure: true, plugins: [fc.unbiased()] },
   );
 }
 

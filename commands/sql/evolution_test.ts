@@ -4,7 +4,7 @@
 
 import { deepEqual } from "node:assert/strict";
 import avsc from "avsc";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import protobuf from "protobufjs";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { withTerminal } from "../../core/testing/fixtures/sim_terminal.ts";
@@ -142,7 +142,7 @@ for (
     let topicCount = 0;
     return withTerminal((kq) =>
       fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.array(fc.array(CHANGE, { minLength: 1, maxLength: 4 }), {
             minLength: 2,
             maxLength: 6,

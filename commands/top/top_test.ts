@@ -1,5 +1,5 @@
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
@@ -118,19 +118,21 @@ Deno.test("top's keys sort, scroll, search and quit", () => {
   strictEqual(view.press("q"), false);
 });
 
-Deno.test("top fills any screen exactly, and no name or key can control the terminal", () => {
+Deno.test("top fills any screen exactly, and no name or key can control the terminal", async () => {
   const text = fc.string({ unit: "binary-ascii" });
   const length = fc.integer({ min: 1, max: 100 });
   const size = fc.record({ columns: length, rows: length });
-  fc.assert(fc.property(fc.array(text), text, size, (names, keys, size) => {
-    const view = new TopView(CHOICE);
-    for (const key of keysOf(keys)) view.press(key);
-    const lines = view.lines({ ...ofGroups(names), problems: names }, size);
-    strictEqual(lines.length, size.rows);
-    for (const line of lines) {
-      const bare = line.startsWith("\x1b[7m") ? line.slice(4, -3) : line;
-      strictEqual(printable(bare), bare);
-      ok(bare.length <= size.columns);
-    }
-  }));
+  await fc.assert(
+    fc.property(fc.array(text), text, size, (names, keys, size) => {
+      const view = new TopView(CHOICE);
+      for (const key of keysOf(keys)) view.press(key);
+      const lines = view.lines({ ...ofGroups(names), problems: names }, size);
+      strictEqual(lines.length, size.rows);
+      for (const line of lines) {
+        const bare = line.startsWith("\x1b[7m") ? line.slice(4, -3) : line;
+        strictEqual(printable(bare), bare);
+        ok(bare.length <= size.columns);
+      }
+    }),
+  );
 });

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { backoffMs } from "../platform/base/backoff.ts";
 import { sleep } from "../platform/host/host.ts";
 import { FakeCluster } from "../testing/fakes/fake_broker.ts";
@@ -214,8 +214,8 @@ Deno.test("mergeMetadata() drops topics that are not to be kept", () => {
   strictEqual(mergeMetadata(known, metadata(), () => true).topics.size, 1);
 });
 
-Deno.test("backoffMs() doubles up to its limit, with a jitter of one fifth", () => {
-  fc.assert(
+Deno.test("backoffMs() doubles up to its limit, with a jitter of one fifth", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 100 }),
       fc.double({ min: 0, max: 0.999, noNaN: true }),

@@ -5,7 +5,7 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeEndTransactionMarker } from "../platform/record/control_record.ts";
 import { encodeBatch } from "../platform/record/record_batch.ts";
 import {
@@ -318,7 +318,7 @@ Deno.test("Consumer returns each record once and in order, whatever happens to i
     },
   ];
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer({ min: 1, max: 1e6 }),
       fc.array(fc.constantFrom(...actions), { maxLength: 15 }),
       fc.array(fc.constantFrom(...actions.slice(0, 5)), { maxLength: 5 }),

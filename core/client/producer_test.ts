@@ -6,7 +6,7 @@ import {
   throws,
 } from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeUtf8 } from "../platform/base/bytes.ts";
 import { sleep } from "../platform/host/host.ts";
 import {
@@ -212,7 +212,7 @@ Deno.test("Producer writes each record once and in order, whatever happens to it
     reject(ErrorCode.REQUEST_TIMED_OUT),
   ];
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer({ min: 1, max: 1e6 }),
       fc.array(fc.constantFrom(...actions), { maxLength: 25 }),
       fc.constantFrom("none", "gzip", "snappy", "lz4", "zstd"),

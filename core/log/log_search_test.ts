@@ -1,5 +1,5 @@
 import { deepEqual, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   appendTest,
   createTestLog,
@@ -15,7 +15,7 @@ const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 
 Deno.test("lookups by timestamp agree with a linear search", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(
         fc.record({
           timestampMs: fc.integer({ min: 1000, max: 5000 }),

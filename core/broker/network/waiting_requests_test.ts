@@ -1,11 +1,11 @@
 import { deepEqual, equal } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type LongPoll, WaitingRequests } from "./waiting_requests.ts";
 
 const POLLS_MAX = 4;
 
-Deno.test("the oldest poll is evicted, whichever polls have ended before", () => {
-  fc.assert(
+Deno.test("the oldest poll is evicted, whichever polls have ended before", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(2 * POLLS_MAX), { minLength: 30 }), (steps) => {
       const waiting = new WaitingRequests(POLLS_MAX);
       const polls: LongPoll[] = [];

@@ -1,5 +1,5 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type FetchPartition, FetchSession } from "./fetch_session.ts";
 import { partitionKey } from "../metadata.ts";
 
@@ -18,14 +18,14 @@ function partition(
   };
 }
 
-Deno.test("FetchSession keeps the broker's view of the wanted partitions correct, whatever is lost", () => {
+Deno.test("FetchSession keeps the broker's view of the wanted partitions correct, whatever is lost", async () => {
   const round = fc.record({
     wanted: fc.uniqueArray(fc.record({ id: fc.nat(5), offset: fc.nat(3) }), {
       selector: (p) => p.id,
     }),
     fate: fc.constantFrom("answered", "lost", "forgotten", "none"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(round, { maxLength: 30 }), (rounds) => {
       const session = new FetchSession();
       // The broker's side.

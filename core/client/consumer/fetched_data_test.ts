@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concatBytes } from "../../platform/base/bytes.ts";
 import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
 import { encodeMessageSet } from "../../platform/record/message_set.ts";
@@ -48,8 +48,8 @@ function drain(fetched: FetchedData, countMax = 1000): number[] {
   }
 }
 
-Deno.test("FetchedData.take() returns all records from the fetch offset on, in any portions", () => {
-  fc.assert(
+Deno.test("FetchedData.take() returns all records from the fetch offset on, in any portions", async () => {
+  await fc.assert(
     fc.property(
       fc.array(
         fc.record({

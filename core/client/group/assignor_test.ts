@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeHex, encodeHex } from "../../platform/base/bytes.ts";
 import {
   type AssignedMember,
@@ -188,34 +188,36 @@ function task(
   };
 }
 
-Deno.test("every assignor gives each subscribed partition to one subscriber", () => {
-  fc.assert(fc.property(groups, fc.constantFrom(...ALL), (group, assignor) => {
-    const { partitionCounts, members } = task(group);
-    const assignments = assignor.assign({ partitionCounts, members });
-    const wanted = [...partitionCounts].flatMap(([topic, count]) =>
-      members.some(({ topics }) => topics.includes(topic))
-        ? Array.from(
-          { length: count },
-          (_, partition) => `${topic}${partition}`,
-        )
-        : []
-    );
-    const given = [...assignments.values()].map(shown)
-      .flatMap((text) => text === "" ? [] : text.split(" "));
-    deepStrictEqual(given.sort(), wanted.sort());
-    for (const { memberId, topics } of members) {
-      const own = assignments.get(memberId)!;
-      ok(own.every(({ topic }) => topics.includes(topic)));
-    }
-    if (assignor !== rangeAssignor && group.isUniform) {
-      const sizes = [...assignments.values()].map(({ length }) => length);
-      ok(Math.max(...sizes) - Math.min(...sizes) <= 1, String(sizes));
-    }
-  }));
+Deno.test("every assignor gives each subscribed partition to one subscriber", async () => {
+  await fc.assert(
+    fc.property(groups, fc.constantFrom(...ALL), (group, assignor) => {
+      const { partitionCounts, members } = task(group);
+      const assignments = assignor.assign({ partitionCounts, members });
+      const wanted = [...partitionCounts].flatMap(([topic, count]) =>
+        members.some(({ topics }) => topics.includes(topic))
+          ? Array.from(
+            { length: count },
+            (_, partition) => `${topic}${partition}`,
+          )
+          : []
+      );
+      const given = [...assignments.values()].map(shown)
+        .flatMap((text) => text === "" ? [] : text.split(" "));
+      deepStrictEqual(given.sort(), wanted.sort());
+      for (const { memberId, topics } of members) {
+        const own = assignments.get(memberId)!;
+        ok(own.every(({ topic }) => topics.includes(topic)));
+      }
+      if (assignor !== rangeAssignor && group.isUniform) {
+        const sizes = [...assignments.values()].map(({ length }) => length);
+        ok(Math.max(...sizes) - Math.min(...sizes) <= 1, String(sizes));
+      }
+    }),
+  );
 });
 
-Deno.test("sticky assignors move nothing if nothing has changed", () => {
-  fc.assert(
+Deno.test("sticky assignors move nothing if nothing has changed", async () => {
+  await fc.assert(
     fc.property(groups, fc.constantFrom(...STICKY), (group, assignor) => {
       const first = task(group);
       const before = assignor.assign(first);

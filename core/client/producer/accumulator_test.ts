@@ -1,5 +1,5 @@
 import { ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeBatch } from "../../platform/record/record_batch.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { Accumulator } from "./accumulator.ts";
@@ -15,7 +15,7 @@ function record(value: Uint8Array, timestampMs = 0) {
   return { timestampMs, key: null, value, headers: [] };
 }
 
-Deno.test("Accumulator returns records in order, and releases all of its memory", () => {
+Deno.test("Accumulator returns records in order, and releases all of its memory", async () => {
   const step = fc.oneof(
     fc.record({
       kind: fc.constant("append" as const),
@@ -26,7 +26,7 @@ Deno.test("Accumulator returns records in order, and releases all of its memory"
     fc.record({ kind: fc.constant("putBack" as const), index: fc.nat(5) }),
     fc.record({ kind: fc.constant("finish" as const), index: fc.nat(5) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 150 }), (steps) => {
       const { clock } = simHost(1).host;
       const memoryBytes = 2000;
@@ -89,8 +89,8 @@ Deno.test("Accumulator returns records in order, and releases all of its memory"
   );
 });
 
-Deno.test("splitBatch() keeps records, order, callbacks and sequence numbers", () => {
-  fc.assert(
+Deno.test("splitBatch() keeps records, order, callbacks and sequence numbers", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(100), { minLength: 2, maxLength: 60 }),
       fc.integer({ min: 0, max: 2 ** 31 - 1 }),

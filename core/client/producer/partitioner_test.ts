@@ -1,5 +1,5 @@
 import { ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { StickyPartitioner } from "./partitioner.ts";
 
 function draws(options: {
@@ -57,8 +57,8 @@ Deno.test("StickyPartitioner skips unavailable partitions, unless none is availa
   ok(none.every((count) => count > 0));
 });
 
-Deno.test("StickyPartitioner stays until a batch's worth is sent, and at most for two", () => {
-  fc.assert(
+Deno.test("StickyPartitioner stays until a batch's worth is sent, and at most for two", async () => {
+  await fc.assert(
     fc.property(
       fc.array(
         fc.record({

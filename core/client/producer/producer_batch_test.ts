@@ -1,10 +1,10 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PartitionQueue, ProducerBatch } from "./producer_batch.ts";
 import type { DeliveryCallback } from "./producer_record.ts";
 
-Deno.test("each record's own callback gets its offset and timestamp", () => {
-  fc.assert(
+Deno.test("each record's own callback gets its offset and timestamp", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(2), { maxLength: 50, size: "max" }),
       (owners) => {

@@ -3,7 +3,7 @@
 // whole or not at all, and each committed one exactly once.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import {
   FakeCluster,
@@ -216,5 +216,5 @@ async function runPlan(plan: Plan): Promise<void> {
 }
 
 Deno.test("transactions are atomic whatever brokers do", async () => {
-  await fc.assert(fc.asyncProperty(plans, runPlan), { numRuns: 150 });
+  await fc.assert(fc.property(plans, runPlan), { numRuns: 150 });
 });

@@ -3,7 +3,7 @@
 
 import { toInt64 } from "../../platform/base/int64.ts";
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeHex } from "../../platform/base/bytes.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import {
@@ -68,28 +68,30 @@ function bySchema(record: RecordOf<"offsetCommit">) {
   return { key: key.written(), value: value.written() };
 }
 
-Deno.test("encodeRecords() writes offsets as their schemas would, and they round-trip", () => {
-  fc.assert(fc.property(fc.array(offsetRecord, { minLength: 1 }), (records) => {
-    const encoded = encodeRecords(records);
-    deepStrictEqual(
-      encoded.map((
-        { key, value },
-      ) => [encodeHex(key), value && encodeHex(value)]),
-      records.map(bySchema).map(({ key, value }) => [
-        encodeHex(key),
-        value && encodeHex(value),
-      ]),
-    );
-    deepStrictEqual(
-      encoded.map(({ key, value }) => decodeRecord(key, value)),
-      records,
-    );
-  }));
+Deno.test("encodeRecords() writes offsets as their schemas would, and they round-trip", async () => {
+  await fc.assert(
+    fc.property(fc.array(offsetRecord, { minLength: 1 }), (records) => {
+      const encoded = encodeRecords(records);
+      deepStrictEqual(
+        encoded.map((
+          { key, value },
+        ) => [encodeHex(key), value && encodeHex(value)]),
+        records.map(bySchema).map(({ key, value }) => [
+          encodeHex(key),
+          value && encodeHex(value),
+        ]),
+      );
+      deepStrictEqual(
+        encoded.map(({ key, value }) => decodeRecord(key, value)),
+        records,
+      );
+    }),
+  );
 });
 
-Deno.test("ShardBatch produces the same bytes as encodeBatch() of encodeRecords()", () => {
+Deno.test("ShardBatch produces the same bytes as encodeBatch() of encodeRecords()", async () => {
   const batches = new ShardBatch(writeGroupRecord);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(offsetRecord, otherRecord), { minLength: 1 }),
       fc.maxSafeNat(),

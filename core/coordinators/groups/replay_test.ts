@@ -4,7 +4,7 @@
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Clock, sleep } from "../../platform/host/host.ts";
 import {
   openTestLogs,
@@ -219,7 +219,7 @@ async function act(
 
 Deno.test("replaying the log restores the groups and offsets", async () => {
   await fc.assert(
-    fc.asyncProperty(actions, async (script) => {
+    fc.property(actions, async (script) => {
       const sim = simHost(701);
       await sim.run(async () => {
         const test = await openTestCoordinator(sim.host);

@@ -2,7 +2,7 @@
 // commit them.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sleep } from "../../platform/host/host.ts";
 import {
   openTestCoordinator,
@@ -505,7 +505,7 @@ async function act(
 
 Deno.test("after any transactions and admin operations, offsets match the log, reloaded or not", async () => {
   await fc.assert(
-    fc.asyncProperty(actions, async (script) => {
+    fc.property(actions, async (script) => {
       await withCoordinator(769, async (test, sim) => {
         const model = new Model();
         let offset = 0;

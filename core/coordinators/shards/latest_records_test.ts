@@ -1,5 +1,5 @@
 import { deepEqual, equal } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
@@ -77,7 +77,7 @@ Deno.test("a load that skips replaced records reaches the same states", async ()
     minLength: 30,
   });
   await fc.assert(
-    fc.asyncProperty(batches, async (each) => void await checkLoad(each)),
+    fc.property(batches, async (each) => void await checkLoad(each)),
     { numRuns: 15 },
   );
 });

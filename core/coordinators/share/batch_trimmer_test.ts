@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MemorySlice } from "../../log/log_slice.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import {
@@ -46,7 +46,7 @@ function range(firstOffset: number, count = 1): AcquiredRecords {
   return { firstOffset, lastOffset: firstOffset + count - 1, deliveryCount: 1 };
 }
 
-Deno.test("a trimmed batch has exactly the acquired records, with every codec and timestamp type", () => {
+Deno.test("a trimmed batch has exactly the acquired records, with every codec and timestamp type", async () => {
   const trimmer = new BatchTrimmer();
   for (
     const compression of ["none", "gzip", "snappy", "lz4", "zstd"] as const
@@ -54,7 +54,7 @@ Deno.test("a trimmed batch has exactly the acquired records, with every codec an
     for (const logAppendTimeMs of [undefined, 9000]) {
       const bytes = storedBatch({ compression, logAppendTimeMs });
       const records = decodeBatch(bytes);
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.nat(1000),
           fc.nat(1000),

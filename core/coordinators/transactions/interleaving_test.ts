@@ -11,7 +11,7 @@
 //   - replaying the log restores the in-memory state
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Host, sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import {
@@ -499,7 +499,7 @@ Deno.test("under any interleaving, every transaction has one outcome, and the lo
   let seed = 950;
   const reached = new Set<string>();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(action, { minLength: 10, maxLength: 60 }),
       // The last is so close to the maximum epoch that nearly every run reaches it.
       fc.constantFrom(null, 0, 32_762, 32_765),

@@ -3,7 +3,7 @@
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeHex } from "../../platform/base/bytes.ts";
 import { decodeBatch } from "../../platform/record/record_batch.ts";
 import { readTar } from "../../testing/tar.ts";
@@ -119,8 +119,8 @@ const record: fc.Arbitrary<TransactionRecord> = fc
     },
   }));
 
-Deno.test("every record round-trips, singly and in a batch", () => {
-  fc.assert(fc.property(fc.array(record, { minLength: 1 }), (records) => {
+Deno.test("every record round-trips, singly and in a batch", async () => {
+  await fc.assert(fc.property(fc.array(record, { minLength: 1 }), (records) => {
     for (const each of records) {
       const { key, value } = encodeRecord(each);
       deepStrictEqual(decodeRecord(key, value), each);
@@ -163,12 +163,12 @@ Deno.test("a value uses the newer version only if it has the extra fields", () =
   }
 });
 
-Deno.test("decodeRecord() skips unknown types, and rejects invalid records", () => {
+Deno.test("decodeRecord() skips unknown types, and rejects invalid records", async () => {
   strictEqual(decodeRecord(Uint8Array.of(0, 1, 0, 1, 116), null), null);
   const key = Uint8Array.of(0, 0, 0, 1, 116);
   const value = encodeRecord({
     transactionalId: "t",
-    state: fc.sample(state, 1).map((each) => ({
+    state: (await fc.sample(state, { numRuns: 1 })).map((each) => ({
       ...each,
       transactionalId: "t",
       previousProducerId: -1,

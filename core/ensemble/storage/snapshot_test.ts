@@ -1,6 +1,6 @@
 import { NO_DIGEST } from "../tree/znode.ts";
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concatBytes } from "../../platform/base/bytes.ts";
 import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 import { OPEN_ACL } from "../tree/acl_cache.ts";
@@ -187,8 +187,8 @@ const request: fc.Arbitrary<WriteRequest> = fc.oneof(
   },
 );
 
-Deno.test("decisions do not depend on how many transactions are still in flight", () => {
-  fc.assert(
+Deno.test("decisions do not depend on how many transactions are still in flight", async () => {
+  await fc.assert(
     fc.property(
       fc.array(request, { maxLength: 40 }),
       fc.nat(7),

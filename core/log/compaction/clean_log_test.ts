@@ -1,5 +1,5 @@
 import { deepEqual, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sleep } from "../../platform/host/host.ts";
 import {
   CompactionModel,
@@ -112,7 +112,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
 Deno.test("a log matches the model after any number of runs", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(step, { minLength: 5, maxLength: 60 }),
       async (steps) => {
         const sim = simHost(1);

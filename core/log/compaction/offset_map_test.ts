@@ -1,5 +1,5 @@
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { KeyHash } from "./key_hash.ts";
 import { OffsetMap } from "./offset_map.ts";
@@ -39,8 +39,8 @@ Deno.test("the hash depends on every byte and on the length", () => {
 
 const hashKey = new Uint8Array(16).fill(9);
 
-Deno.test("the map holds the last offset of each key", () => {
-  fc.assert(fc.property(fc.array(fc.string({ maxLength: 3 })), (keys) => {
+Deno.test("the map holds the last offset of each key", async () => {
+  await fc.assert(fc.property(fc.array(fc.string({ maxLength: 3 })), (keys) => {
     const map = new OffsetMap({
       memoryBytes: 24 * 4000,
       loadFactor: 0.9,
@@ -64,10 +64,10 @@ Deno.test("the map holds the last offset of each key", () => {
   }));
 });
 
-Deno.test("the map knows which offsets are superseded, with and without the bit set", () => {
+Deno.test("the map knows which offsets are superseded, with and without the bit set", async () => {
   const key = fc.string({ maxLength: 2 });
   const firstOffset = 2 ** 40 + 5;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key), fc.boolean(), (keys, hasBits) => {
       const map = new OffsetMap({
         memoryBytes: 24 * 4000,

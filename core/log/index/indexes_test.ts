@@ -1,5 +1,5 @@
 import { deepEqual, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { simHost } from "../../testing/sim/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { FilePool, PooledFile } from "../segment/file_pool.ts";
@@ -27,8 +27,8 @@ const steps = fc.array(
   { maxLength: 700 },
 );
 
-Deno.test("an offset index agrees with a linear search", () => {
-  fc.assert(
+Deno.test("an offset index agrees with a linear search", async () => {
+  await fc.assert(
     fc.property(steps, fc.boolean(), (steps, isReopened) => {
       const file = newFile();
       let index = OffsetIndex.create(file, BASE);
@@ -114,8 +114,8 @@ Deno.test("readers at many offsets search in cached blocks, and blocks are evict
   for (let step = 0; step < 4; step++) read(1000, step);
 });
 
-Deno.test("a time index agrees with a linear search", () => {
-  fc.assert(
+Deno.test("a time index agrees with a linear search", async () => {
+  await fc.assert(
     fc.property(steps, fc.boolean(), (steps, isReopened) => {
       const file = newFile();
       let index = TimeIndex.create(file, BASE);

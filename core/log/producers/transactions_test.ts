@@ -2,7 +2,7 @@
 // both views of a log match a simple model.
 
 import { ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { cleanNow } from "../../testing/sweeps/compaction_model.ts";
 import {
   openTestLogs,
@@ -78,7 +78,7 @@ const lives = fc.array(
 
 Deno.test("both views of a log match the model, whatever happens", async () => {
   await fc.assert(
-    fc.asyncProperty(lives, fc.nat(), async (all, seed) => {
+    fc.property(lives, fc.nat(), async (all, seed) => {
       const sim = simHost(seed);
       const model = new TransactionModel();
       for (const { steps, end } of all) {

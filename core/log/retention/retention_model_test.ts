@@ -2,7 +2,7 @@
 // that a simple model keeps.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sleep } from "../../platform/host/host.ts";
 import {
   openTestLogs,
@@ -171,7 +171,7 @@ const configs = fc.record({
 Deno.test("retention leaves what the model keeps", async () => {
   let deletedCount = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       configs,
       fc.array(step, { minLength: 5, maxLength: 60 }),
       async (config, steps) => {

@@ -1,5 +1,5 @@
 import { strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   readInt16,
   readInt32,
@@ -10,10 +10,10 @@ import {
   writeInt64,
 } from "./big_endian.ts";
 
-Deno.test("big-endian integers match those of a DataView", () => {
+Deno.test("big-endian integers match those of a DataView", async () => {
   const bytes = new Uint8Array(12);
   const view = new DataView(bytes.buffer);
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.maxSafeInteger(),
     fc.integer(),
     fc.integer({ min: -32768, max: 32767 }),

@@ -1,5 +1,5 @@
 import { strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { crc32c } from "./crc32c.ts";
 
 const ascending = Uint8Array.from({ length: 32 }, (_, i) => i);
@@ -28,8 +28,8 @@ function bitwise(bytes: Uint8Array): number {
   return ~crc >>> 0;
 }
 
-Deno.test("crc32c() equals the bitwise definition at every length and alignment", () => {
-  fc.assert(fc.property(
+Deno.test("crc32c() equals the bitwise definition at every length and alignment", async () => {
+  await fc.assert(fc.property(
     fc.uint8Array({ maxLength: 200 }),
     fc.nat(7),
     (bytes, shift) => {
@@ -40,8 +40,8 @@ Deno.test("crc32c() equals the bitwise definition at every length and alignment"
   ));
 });
 
-Deno.test("crc32c() continues from a checksum", () => {
-  fc.assert(fc.property(
+Deno.test("crc32c() continues from a checksum", async () => {
+  await fc.assert(fc.property(
     fc.uint8Array({ maxLength: 100 }),
     fc.nat(100),
     (bytes, cut) => {

@@ -1,5 +1,5 @@
 import { equal } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { addressBits, inNetwork, parseNetwork } from "./ip_network.ts";
 
 function isIn(address: string, network: string): boolean {
@@ -41,13 +41,13 @@ Deno.test("invalid networks are rejected", () => {
   ) equal(parseNetwork(text), null, text);
 });
 
-Deno.test("an address is in its own network of any size", () => {
-  fc.assert(fc.property(
+Deno.test("an address is in its own network of any size", async () => {
+  await fc.assert(fc.property(
     fc.ipV4(),
     fc.integer({ min: 0, max: 32 }),
     (address, prefix) => isIn(address, `${address}/${prefix}`),
   ));
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.ipV6(),
     fc.integer({ min: 0, max: 128 }),
     (address, prefix) => isIn(address, `${address}/${prefix}`),

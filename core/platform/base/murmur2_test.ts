@@ -1,5 +1,5 @@
 import { ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { murmur2, partitionForKey } from "./murmur2.ts";
 
 Deno.test("murmur2() matches Kafka's Java client", () => {
@@ -20,8 +20,8 @@ Deno.test("murmur2() matches Kafka's Java client", () => {
   }
 });
 
-Deno.test("partitionForKey() stays within the partitions", () => {
-  fc.assert(fc.property(
+Deno.test("partitionForKey() stays within the partitions", async () => {
+  await fc.assert(fc.property(
     fc.uint8Array(),
     fc.integer({ min: 1, max: 1000 }),
     (key, partitionCount) => {

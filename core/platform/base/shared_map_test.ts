@@ -1,13 +1,13 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SharedMap } from "./shared_map.ts";
 
-Deno.test("a shared map equals a plain one after the same changes", () => {
+Deno.test("a shared map equals a plain one after the same changes", async () => {
   const change = fc.array(
     fc.tuple(fc.nat(40), fc.option(fc.nat(9), { nil: undefined })),
     { maxLength: 6 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 40 }), (steps) => {
       const model = new Map<number, number>();
       let map = new SharedMap<number, number>();

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { TimeOrder } from "./time_order.ts";
 
 const at = (...times: number[]) =>
@@ -75,8 +75,8 @@ function merge(inputs: readonly Item[][], sizes: readonly number[]): Item[] {
   return merged;
 }
 
-Deno.test("the merge is a stable sort by the highest timestamp so far in each input, however the records arrive", () => {
-  fc.assert(
+Deno.test("the merge is a stable sort by the highest timestamp so far in each input, however the records arrive", async () => {
+  await fc.assert(
     fc.property(INPUTS, SIZES, (times, sizes) => {
       const inputs = itemsOf(times);
       const highestMs = ({ input, index }: Item) =>
@@ -90,8 +90,8 @@ Deno.test("the merge is a stable sort by the highest timestamp so far in each in
   );
 });
 
-Deno.test("a merge that starts where another one stopped continues it", () => {
-  fc.assert(
+Deno.test("a merge that starts where another one stopped continues it", async () => {
+  await fc.assert(
     fc.property(INPUTS, SIZES, fc.nat(), (times, sizes, stop) => {
       const inputs = itemsOf(times), whole = merge(inputs, sizes);
       const done = new Set(whole.splice(0, stop % (whole.length + 1)));

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   VarintCursor,
   varintSize,
@@ -29,8 +29,8 @@ Deno.test("writeVarint() writes zigzag, lowest seven bits first", () => {
   }
 });
 
-Deno.test("varints round-trip, in the predicted size", () => {
-  fc.assert(fc.property(fc.integer(), (value) => {
+Deno.test("varints round-trip, in the predicted size", async () => {
+  await fc.assert(fc.property(fc.integer(), (value) => {
     const target = new Uint8Array(5);
     const end = writeVarint(target, 0, value);
     strictEqual(end, varintSize(value));
@@ -40,8 +40,8 @@ Deno.test("varints round-trip, in the predicted size", () => {
   }));
 });
 
-Deno.test("varlongs round-trip, in the predicted size", () => {
-  fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
+Deno.test("varlongs round-trip, in the predicted size", async () => {
+  await fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
     const target = new Uint8Array(10);
     const end = writeVarlong(target, 0, value);
     strictEqual(end, varlongSize(value));

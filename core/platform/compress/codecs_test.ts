@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   compress,
   CompressError,
@@ -37,8 +37,8 @@ Deno.test("compressions are found by id and by name", () => {
   ok(isCompressionName("lz4") && !isCompressionName("brotli"));
 });
 
-Deno.test("every codec round-trips", () => {
-  fc.assert(fc.property(content, (bytes) => {
+Deno.test("every codec round-trips", async () => {
+  await fc.assert(fc.property(content, (bytes) => {
     for (const { name } of compressions) {
       const packed = compress(name, bytes);
       const unpacked = decompress(name, packed, { maxBytes: bytes.length });
@@ -107,14 +107,14 @@ Deno.test("bombs do not take memory past the limit", () => {
   }
 });
 
-Deno.test("corrupt data fails with a CompressError, with bounded output", () => {
+Deno.test("corrupt data fails with a CompressError, with bounded output", async () => {
   const bytes = new TextEncoder().encode("what was once in order ".repeat(40));
   const mutation = fc.record({
     at: fc.nat(10_000),
     byte: fc.nat(255),
     cut: fc.nat(10_000),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...packing),
       fc.array(mutation, { minLength: 1, maxLength: 4 }),

@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ConfigValueError } from "./config_error.ts";
 import { Secret } from "./secret.ts";
 import { type ConfigRow, LONG_MAX } from "./row.ts";
@@ -93,13 +93,13 @@ Deno.test("formatValue() prints numbers as Java does", () => {
   for (const [row, value, text] of cases) equal(formatValue(row, value), text);
 });
 
-Deno.test("formatValue() and parseValue() are inverses", () => {
-  fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
+Deno.test("formatValue() and parseValue() are inverses", async () => {
+  await fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
     equal(parseValue(long, "k", formatValue(long, value)!), value);
   }));
   const double: ConfigRow = { type: "double", doc: "" };
   const finite = fc.double({ noNaN: true, noDefaultInfinity: true });
-  fc.assert(fc.property(finite, (value) => {
+  await fc.assert(fc.property(finite, (value) => {
     const text = formatValue(double, value)!;
     equal(parseValue(double, "k", text), value === 0 ? 0 : value);
   }));

@@ -5,7 +5,7 @@ import {
   rejects,
   throws,
 } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeLatin1 } from "../base/bytes.ts";
 import { bodyLines } from "./body_text.ts";
 import { checkJsonShape, JSON_BODY_LIMITS, jsonBodyText } from "./json_body.ts";
@@ -46,10 +46,10 @@ Deno.test("a body in another encoding is rejected with its line", async () => {
   deepEqual((await lines("Zo\xc3", "\xab\n")).flat(), ["Zoë"]);
 });
 
-Deno.test("the nesting limit is exact, whatever the strings contain", () => {
+Deno.test("the nesting limit is exact, whatever the strings contain", async () => {
   const text = fc.string({ unit: fc.constantFrom(...'[]{},"\\a') });
   const values = fc.oneof(fc.jsonValue(), fc.dictionary(text, fc.array(text)));
-  fc.assert(fc.property(values, (value) => {
+  await fc.assert(fc.property(values, (value) => {
     const capacity = JSON_BODY_LIMITS.depth - depthOf(value);
     doesNotThrow(() => checkJsonShape(nested(capacity, JSON.stringify(value))));
     throws(

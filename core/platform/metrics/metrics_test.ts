@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DiskTrend } from "./disk_trend.ts";
 import { Histogram } from "./histogram.ts";
 import { Meter, Tick } from "./meter.ts";
@@ -19,11 +19,11 @@ Deno.test("a meter starts at its first rate, and decays like a load average", ()
   );
 });
 
-Deno.test("a quantile is within a factor of √2 of the true one", () => {
+Deno.test("a quantile is within a factor of √2 of the true one", async () => {
   const times = fc.array(fc.double({ min: 0.001, max: 1e6, noNaN: true }), {
     minLength: 1,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(times, fc.constantFrom(0.5, 0.75, 0.99), (values, share) => {
       const histogram = new Histogram();
       for (const value of values) histogram.add(value);

@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { systemHost } from "../host/system_host.ts";
 import {
   ODD_TEXT,
@@ -73,7 +73,7 @@ Deno.test("an invalid Jolokia request is rejected, never an internal error", asy
     fc.constantFrom(undefined, "*:*", "*", MEMORY, "Heap"),
   );
   const type = fc.constantFrom("read", "list", "search");
-  await fc.assert(fc.asyncProperty(
+  await fc.assert(fc.property(
     fc.record({
       type,
       mbean: any,

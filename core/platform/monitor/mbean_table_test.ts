@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { systemHost } from "../host/system_host.ts";
 import {
   ODD_TEXT,
@@ -39,10 +39,10 @@ Deno.test("patterns match the same names as in Java", async () => {
   }
 });
 
-Deno.test("fits() agrees with a regular expression, and ends even if that would not", () => {
+Deno.test("fits() agrees with a regular expression, and ends even if that would not", async () => {
   const over = (letters: string) =>
     fc.string({ unit: fc.constantFrom(...letters), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       over("ab*?"),
       over("ab*"),
@@ -58,7 +58,7 @@ Deno.test("fits() agrees with a regular expression, and ends even if that would 
 
 Deno.test("any client name yields one MBean with that name, and one sample", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.string({ unit: fc.constantFrom(...ODD_TEXT) }),
       async (text) => {
         const table = smallTable([text]);

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { crc32 } from "../base/crc32.ts";
 import { concatBytes } from "../base/bytes.ts";
 import { writeInt32 } from "../base/big_endian.ts";
@@ -42,8 +42,8 @@ function seal(message: Uint8Array): Uint8Array {
   return message;
 }
 
-Deno.test("a message set round-trips its records with their offsets", () => {
-  fc.assert(fc.property(
+Deno.test("a message set round-trips its records with their offsets", async () => {
+  await fc.assert(fc.property(
     inputs,
     oldMagic,
     oldCompression,
@@ -131,8 +131,8 @@ function wrap(inside: Uint8Array): Uint8Array {
   return seal(bytes);
 }
 
-Deno.test("corrupting any byte throws only KafkaError", () => {
-  fc.assert(
+Deno.test("corrupting any byte throws only KafkaError", async () => {
+  await fc.assert(
     fc.property(
       inputs,
       oldMagic,

@@ -1,5 +1,5 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BATCH_HEADER_BYTES, encodeBatch } from "./record_batch.ts";
 import { addInt64 } from "../base/int64.ts";
 import { rebaseRecords } from "./rebase_records.ts";
@@ -16,9 +16,9 @@ const plainOf = (timestamps: readonly number[], baseMs: number) =>
     })),
   }).subarray(BATCH_HEADER_BYTES);
 
-Deno.test("rebaseRecords() writes what a batch with the other base would hold", () => {
+Deno.test("rebaseRecords() writes what a batch with the other base would hold", async () => {
   const time = fc.integer({ min: 0, max: 2 ** 45 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(time, { minLength: 1, maxLength: 20 }),
       time,

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type CompressionName, compressions } from "../compress/codecs.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
 import {
@@ -51,8 +51,8 @@ function plain(records: readonly RecordInput[], baseOffset = 0) {
   }));
 }
 
-Deno.test("a batch round-trips its records with every codec", () => {
-  fc.assert(fc.property(
+Deno.test("a batch round-trips its records with every codec", async () => {
+  await fc.assert(fc.property(
     recordInputs,
     compressionName,
     fc.nat(2 ** 48),
@@ -80,8 +80,8 @@ Deno.test("a batch may end with the smallest possible record header", () => {
   deepStrictEqual(read.headers, headers);
 });
 
-Deno.test("BatchBuilder makes the same bytes as encodeBatch()", () => {
-  fc.assert(fc.property(
+Deno.test("BatchBuilder makes the same bytes as encodeBatch()", async () => {
+  await fc.assert(fc.property(
     recordInputs,
     compressionName,
     (records, compression) => {
@@ -290,8 +290,8 @@ Deno.test("decodeBatch() reports what is wrong", () => {
   }
 });
 
-Deno.test("decodeBatch() throws only KafkaError for corrupt records", () => {
-  fc.assert(
+Deno.test("decodeBatch() throws only KafkaError for corrupt records", async () => {
+  await fc.assert(
     fc.property(
       recordInputs,
       compressionName,

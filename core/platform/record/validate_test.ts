@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concatBytes } from "../base/bytes.ts";
 import { xxh32 } from "../base/xxh32.ts";
 import { writeInt16, writeInt32, writeInt64 } from "../base/big_endian.ts";
@@ -636,8 +636,8 @@ Deno.test("bad message sets get Kafka's errors", () => {
   }
 });
 
-Deno.test("any input throws only KafkaError, and accepted input can be read back", () => {
-  fc.assert(
+Deno.test("any input throws only KafkaError, and accepted input can be read back", async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom(...compressions.map(({ name }) => name)),
       fc.array(fc.tuple(fc.nat(10_000), fc.nat(255)), { maxLength: 4 }),

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MIB } from "../base/units.ts";
 import { BufferPool } from "./buffer_pool.ts";
 import {
@@ -55,13 +55,13 @@ function feed(
   }
 }
 
-Deno.test("FrameReader finds the same frames wherever the stream is split, and none changes while it is held", () => {
+Deno.test("FrameReader finds the same frames wherever the stream is split, and none changes while it is held", async () => {
   const size = fc.oneof(
     { weight: 6, arbitrary: fc.integer({ min: 1, max: 300 }) },
     { weight: 3, arbitrary: fc.integer({ min: 1, max: 40_000 }) },
     { weight: 1, arbitrary: fc.integer({ min: 1, max: 700_000 }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(size, { minLength: 1, maxLength: 12 }),
       fc.array(fc.oneof(fc.integer({ min: 1, max: 9 }), size), {

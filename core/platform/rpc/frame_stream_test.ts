@@ -1,5 +1,5 @@
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Connection } from "../host/host.ts";
 import { FrameMemory } from "./frame_memory.ts";
 import { FrameError } from "./frame_reader.ts";
@@ -36,7 +36,7 @@ function framed(bodies: readonly Uint8Array[]): Uint8Array {
 
 Deno.test("FrameStream.next() returns the frames that were sent, however the stream is split", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.uint8Array({ minLength: 1, maxLength: 3000 }), {
         maxLength: 8,
       }),
@@ -128,7 +128,7 @@ Deno.test("FrameStream allocates as bytes arrive if a large size is announced", 
 Deno.test("FrameStream reuses only the memory of released frames", async () => {
   const frame = fc.tuple(fc.integer({ min: 1, max: 5000 }), fc.boolean());
   let reusedCount = 0;
-  await fc.assert(fc.asyncProperty(
+  await fc.assert(fc.property(
     fc.array(frame),
     fc.array(fc.integer({ min: 1, max: 9000 }), { minLength: 1 }),
     async (frames, sizes) => {

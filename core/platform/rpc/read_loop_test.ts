@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concatBytes } from "../base/bytes.ts";
 import type { Connection } from "../host/host.ts";
 import { systemHost } from "../host/system_host.ts";
@@ -76,11 +76,11 @@ Deno.test("connections that share buffers get their own frames, however the host
     fc.integer({ min: 2040, max: 2050 }),
     fc.constant(20_000),
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.array(size)),
-    fc.infiniteStream(fc.nat(3)),
+    fc.iterator(fc.nat(3), { minLength: Infinity }),
     async (streams, choices) => {
-      const choose = (): boolean => choices.next().value > 0;
+      const choose = (): boolean => choices.next().value! > 0;
       const pool = new BufferPool();
       await Promise.all(
         streams.map((sizes, id) => checkStream(sizes, id, pool, choose)),

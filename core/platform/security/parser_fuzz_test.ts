@@ -1,7 +1,7 @@
 // Seeded fuzzing of the parsers that see untrusted input: each either returns, or throws
 // its own kind of error. For a long run: KQ_FUZZ_ROUNDS=200000 scripts/test THIS_FILE
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeLatin1, encodeLatin1 } from "../base/bytes.ts";
 import { Secret } from "../config/secret.ts";
 import type { Connection } from "../host/host.ts";
@@ -245,7 +245,7 @@ const edits = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.nat(767)), {
 for (const [name, [sample, errorNames, parse]] of Object.entries(PARSERS)) {
   Deno.test(`fuzzing: ${name}`, () =>
     fc.assert(
-      fc.asyncProperty(edits, async (list) => {
+      fc.property(edits, async (list) => {
         const text = list.reduce((text, [place, count, pick]) => {
           const [at, from] = [place % (text.length + 1), pick % sample.length];
           const piece = pick < 256

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError, Reader } from "./reader.ts";
 import { utf8Size, Writer } from "./writer.ts";
 
@@ -9,7 +9,7 @@ function written(write: (writer: Writer) => void): Uint8Array {
   return writer.written().slice();
 }
 
-Deno.test("what is written is read back", () => {
+Deno.test("what is written is read back", async () => {
   const values = fc.record({
     small: fc.integer({ min: -128, max: 127 }),
     medium: fc.integer({ min: -32768, max: 32767 }),
@@ -21,7 +21,7 @@ Deno.test("what is written is read back", () => {
     size: fc.integer({ min: 0, max: 0xffff_ffff }),
     bytes: fc.uint8Array(),
   });
-  fc.assert(fc.property(values, (value) => {
+  await fc.assert(fc.property(values, (value) => {
     const reader = new Reader(written((writer) => {
       writer.int8(value.small);
       writer.int16(value.medium);
@@ -47,9 +47,9 @@ Deno.test("what is written is read back", () => {
   }));
 });
 
-Deno.test("text of every size and script is read back", () => {
+Deno.test("text of every size and script is read back", async () => {
   const text = fc.string({ unit: "binary", maxLength: 200 });
-  fc.assert(fc.property(text, (value) => {
+  await fc.assert(fc.property(text, (value) => {
     const bytes = new TextEncoder().encode(value);
     strictEqual(utf8Size(value), bytes.length);
     const copy = written((writer) => writer.text(value, bytes.length));

@@ -3,7 +3,7 @@
 // graph of partitions, failure domains and brokers.
 
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fairShares, placeLimit } from "./fair_shares.ts";
 import {
   type MoveGoal,
@@ -221,8 +221,8 @@ const CROSSING: TestCluster = {
   ),
 };
 
-Deno.test("brokers are balanced with the fewest moves, and replicas are in separate racks", () => {
-  fc.assert(
+Deno.test("brokers are balanced with the fewest moves, and replicas are in separate racks", async () => {
+  await fc.assert(
     fc.property(clusters, (cluster) => {
       const { brokers, partitions } = cluster;
       const goal: MoveGoal = {
@@ -258,8 +258,8 @@ Deno.test("brokers are balanced with the fewest moves, and replicas are in separ
   );
 });
 
-Deno.test("a drained broker gives up all its replicas, and no other broker does", () => {
-  fc.assert(fc.property(clusters, fc.nat(), (cluster, chosen) => {
+Deno.test("a drained broker gives up all its replicas, and no other broker does", async () => {
+  await fc.assert(fc.property(clusters, fc.nat(), (cluster, chosen) => {
     const { brokers, partitions } = cluster;
     fc.pre(brokers.length > 3);
     const drained = brokers[chosen % brokers.length].id;
@@ -279,8 +279,8 @@ Deno.test("a drained broker gives up all its replicas, and no other broker does"
   }));
 });
 
-Deno.test("a new broker is filled up to its share, from those that have more", () => {
-  fc.assert(fc.property(clusters, ({ brokers, partitions }) => {
+Deno.test("a new broker is filled up to its share, from those that have more", async () => {
+  await fc.assert(fc.property(clusters, ({ brokers, partitions }) => {
     const added = broker(99, "new");
     const all = [...brokers, added];
     const plan = planReassignment(partitions, all, {
@@ -296,24 +296,26 @@ Deno.test("a new broker is filled up to its share, from those that have more", (
   }));
 });
 
-Deno.test("a new replication factor adds or drops replicas, and moves none", () => {
+Deno.test("a new replication factor adds or drops replicas, and moves none", async () => {
   const factor = fc.integer({ min: 1, max: 3 });
-  fc.assert(fc.property(clusters, factor, ({ brokers, partitions }, wanted) => {
-    const plan = planReassignment(partitions, brokers, {
-      holders: ids(brokers),
-      replicationFactor: wanted,
-      even: [],
-    });
-    after(partitions, plan).forEach((list, index) => {
-      const { replicas, leader } = partitions[index];
-      equal(list.length, wanted);
-      equal(
-        replicas.filter((id) => list.includes(id)).length,
-        Math.min(wanted, replicas.length),
-      );
-      ok(list.includes(leader));
-    });
-  }));
+  await fc.assert(
+    fc.property(clusters, factor, ({ brokers, partitions }, wanted) => {
+      const plan = planReassignment(partitions, brokers, {
+        holders: ids(brokers),
+        replicationFactor: wanted,
+        even: [],
+      });
+      after(partitions, plan).forEach((list, index) => {
+        const { replicas, leader } = partitions[index];
+        equal(list.length, wanted);
+        equal(
+          replicas.filter((id) => list.includes(id)).length,
+          Math.min(wanted, replicas.length),
+        );
+        ok(list.includes(leader));
+      });
+    }),
+  );
 });
 
 Deno.test("leaders are spread by reordering the replica lists, which moves no data", () => {
@@ -405,8 +407,8 @@ Deno.test("extra moves balance bytes only if the goal asks for it", () => {
   deepEqual(plan.brokers.map(({ after }) => after.bytes), [2002, 2002]);
 });
 
-Deno.test("balancing bytes keeps the replica counts, and makes no broker the fullest", () => {
-  fc.assert(fc.property(clusters, ({ brokers, partitions }) => {
+Deno.test("balancing bytes keeps the replica counts, and makes no broker the fullest", async () => {
+  await fc.assert(fc.property(clusters, ({ brokers, partitions }) => {
     const holders = brokers.map(({ id }) => id);
     const [plain, even] = [false, true].map((evenBytes) =>
       planReassignment(partitions, brokers, {
@@ -475,7 +477,7 @@ Deno.test("filling new brokers keeps the preferred leader of a partition that do
   deepEqual(after(partitions, plan), [[1, 2], [4, 3], [2, 1]]);
 });
 
-Deno.test("a new broker leads its share of each topic, and no more replicas move for that", () => {
+Deno.test("a new broker leads its share of each topic, and no more replicas move for that", async () => {
   const topics = fc.array(
     fc.record({
       count: fc.integer({ min: 1, max: 50 }),
@@ -483,7 +485,7 @@ Deno.test("a new broker leads its share of each topic, and no more replicas move
     }),
     { minLength: 1, maxLength: 6 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(topics, (topics) => {
       const partitions = topics.flatMap(({ count, sizeBytes }, topic) =>
         Array.from({ length: count }, (_, index) => ({

@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { commands } from "../../../commands/mod.ts";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { parseArgs } from "../cli/args/parse_args.ts";
@@ -29,7 +29,7 @@ Deno.test("allowed flags have the kind that their commands accept", async () => 
 
 Deno.test("no text in a call is parsed as a flag", async () => {
   const consume = await load("consume");
-  fc.assert(
+  await fc.assert(
     fc.property(TEXT, fc.array(TEXT, { minLength: 1 }), (grep, args) => {
       const parsed = parseArgs(
         wordsOf({ command: "consume", args, flags: { grep } }),
@@ -43,7 +43,10 @@ Deno.test("no text in a call is parsed as a flag", async () => {
 });
 
 Deno.test("a shell splits the displayed line into the same words", async () => {
-  const call = { command: "consume", args: fc.sample(TEXT, 300) };
+  const call = {
+    command: "consume",
+    args: await fc.sample(TEXT, { numRuns: 300 }),
+  };
   const line = commandLine(call);
   ok(line.search(UNSEEN) < 0);
   const { stdout } = await new Deno.Command("bash", {

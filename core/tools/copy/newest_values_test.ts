@@ -1,5 +1,5 @@
 import { equal, match, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NewestValues } from "./newest_values.ts";
 
 type Entry = readonly [key: number, partition: number, timestampMs: number];
@@ -35,9 +35,9 @@ Deno.test("forgotten keys cause no doubt if the timestamps ascend, or no key has
   match(doubtOf(keys.map((key, at) => [key, at % 3, 7]), 2)!, /may have keys/);
 });
 
-Deno.test("a key that may end with an older value never passes, however little is remembered", () => {
+Deno.test("a key that may end with an older value never passes, however little is remembered", async () => {
   const entry = fc.tuple(fc.nat(7), fc.nat(2), fc.integer({ min: -1, max: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(entry, { maxLength: 16, size: "max" }),
       fc.constantFrom(1, 2, 4, 64),

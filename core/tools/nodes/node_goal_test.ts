@@ -2,7 +2,7 @@
 // ends with racks that health accepts and with even leaders, and copies no more replicas than that needs.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type MovePlan,
   type PlacedPartition,
@@ -115,8 +115,8 @@ const THIRD_RACK: Change = {
   kind: "add",
 };
 
-Deno.test("a rebalance separates racks as far as possible, with no needless copy", () => {
-  fc.assert(
+Deno.test("a rebalance separates racks as far as possible, with no needless copy", async () => {
+  await fc.assert(
     fc.property(changes, (change) => {
       const { racks } = change;
       const newId = racks.length - 1;
@@ -170,8 +170,8 @@ Deno.test("a rebalance separates racks as far as possible, with no needless copy
   );
 });
 
-Deno.test("after a rebalance, no other leader would make a topic or the cluster more even", () => {
-  fc.assert(
+Deno.test("after a rebalance, no other leader would make a topic or the cluster more even", async () => {
+  await fc.assert(
     fc.property(changes, (change) => {
       const { after } = run(change, true);
       for (const some of Map.groupBy(after, ({ topic }) => topic).values()) {
@@ -194,8 +194,8 @@ Deno.test("after a rebalance, no other leader would make a topic or the cluster 
   );
 });
 
-Deno.test("without racks, a rebalanced topic's leader counts differ by at most one", () => {
-  fc.assert(
+Deno.test("without racks, a rebalanced topic's leader counts differ by at most one", async () => {
+  await fc.assert(
     fc.property(changes, (change) => {
       const { holders, after } = run({
         ...change,
@@ -214,8 +214,8 @@ Deno.test("without racks, a rebalanced topic's leader counts differ by at most o
   );
 });
 
-Deno.test("by default, a node change leaves unrelated replicas and leaders alone", () => {
-  fc.assert(
+Deno.test("by default, a node change leaves unrelated replicas and leaders alone", async () => {
+  await fc.assert(
     fc.property(changes, (change) => {
       const newId = change.racks.length - 1;
       const { holders, after, plan } = run(change, false);

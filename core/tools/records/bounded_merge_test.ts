@@ -1,5 +1,5 @@
 import { deepEqual, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { TimeOrder } from "../../platform/base/time_order.ts";
 import { BoundedMerge } from "./bounded_merge.ts";
 
@@ -44,13 +44,13 @@ function expectedOf(
   );
 }
 
-Deno.test("a bounded merge takes the records of a plain merge, however they arrive", () => {
+Deno.test("a bounded merge takes the records of a plain merge, however they arrive", async () => {
   const property = fc.property(
     PARTITIONS,
     LIMIT,
     LIMIT,
     fc.integer({ min: 1, max: 3000 }),
-    fc.infiniteStream(fc.nat()),
+    fc.iterator(fc.nat(), { minLength: Infinity }),
     (partitions, recordCount, matchCount, memoryBytes, choices) => {
       const merge = new BoundedMerge<Item>(partitions.length);
       const next = partitions.map(() => 0), matches: Item[] = [];
@@ -60,10 +60,10 @@ Deno.test("a bounded merge takes the records of a plain merge, however they arri
           !lane.isRead && lane.cutOffset === null
         );
         if (open.length === 0 && merge.isEmpty) break;
-        const lane = open[choices.next().value % open.length];
+        const lane = open[choices.next().value! % open.length];
         if (lane !== undefined) {
           const items = partitions[lane.rank], from = next[lane.rank];
-          next[lane.rank] += 1 + choices.next().value % 8;
+          next[lane.rank] += 1 + choices.next().value! % 8;
           for (const item of items.slice(from, next[lane.rank])) {
             if (!merge.admits(lane, item.offset, item.timestampMs)) break;
             if (item.isMatch) lane.addMatch(item.offset, item, MATCH_BYTES);
@@ -94,5 +94,5 @@ Deno.test("a bounded merge takes the records of a plain merge, however they arri
       );
     },
   );
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { filesOf } from "../../harness/files.ts";
 import {
   costOf,
@@ -69,10 +69,10 @@ Deno.test("the default run takes the cheapest files, new files, and a file of ea
   ]);
 });
 
-Deno.test("shards hold each file once, and none is much longer than its share", () => {
+Deno.test("shards hold each file once, and none is much longer than its share", async () => {
   const cost = fc.oneof(fc.nat(20), fc.nat(20), fc.nat(2000))
     .map((tenths) => tenths / 10);
-  fc.assert(fc.property(fc.array(cost, { size: "large" }), (seconds) => {
+  await fc.assert(fc.property(fc.array(cost, { size: "large" }), (seconds) => {
     const costs = costsOf(seconds);
     const shards = shardsOf([...costs.keys()], costs);
     deepStrictEqual(shards.flat().sort(), [...costs.keys()].sort());

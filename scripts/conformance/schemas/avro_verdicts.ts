@@ -2,7 +2,7 @@
 //
 // usage: scripts/deno run -A scripts/conformance/schemas/avro_verdicts.ts [PAIRS [SEED]]
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseSchema } from "../../../core/processing/schemas/parse_schema.ts";
 import { NO_REFERENCES } from "../../../core/processing/schemas/store.ts";
 import { avroClassPath } from "../../harness/java/apache_kafka.ts";
@@ -181,7 +181,7 @@ const numbers = fc.array(fc.noBias(fc.nat()), {
   minLength: 300,
   maxLength: 300,
 });
-const pairs = fc.sample(numbers, { seed, numRuns: pairCount }).map(
+const pairs = (await fc.sample(numbers, { seed, numRuns: pairCount })).map(
   (list, index) => {
     const generator = new Generator(list);
     const first = generator.record(3);

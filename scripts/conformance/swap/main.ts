@@ -190,7 +190,7 @@ async function compareWithWrapper(directory: string): Promise<void> {
     );
   let stopCount = 0;
   try {
-    for (const mix of variableMixes(MIX_COUNT, 1)) {
+    for (const mix of await variableMixes(MIX_COUNT, 1)) {
       const env = { ...APACHE_NODE, ...mix };
       const expected = known(
         Object.entries(JSON.parse(await wrapper.ask(JSON.stringify(env)))),

@@ -1,6 +1,6 @@
 // Generates container environments that mix the variables of several images.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 type Variables = Record<string, string>;
 
@@ -29,7 +29,10 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Up to five variables each, with and without `CFG_`. The same seed gives the same mixes. */
-export function variableMixes(count: number, seed: number): Variables[] {
+export function variableMixes(
+  count: number,
+  seed: number,
+): Promise<Variables[]> {
   const pairs = Object.entries(VALUES).flatMap(([name, values]) =>
     ["KAFKA_", "KAFKA_CFG_"].flatMap((prefix) =>
       values.map((value) => [prefix + name, value])

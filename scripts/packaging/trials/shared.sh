@@ -52,7 +52,7 @@ smoke() {
 }
 # check_package KQ: it has the notices, and its launcher leaves the environment of the user's command alone.
 check_package() {
-  expect "the notices" 4 "$("$1" version --licenses | grep -cE '^== (Deno|ajv|preact|node-rsa) [0-9]')"
+  expect "the notices" 4 "$("$1" version --licenses | grep -cE '^== (Deno|ajv|preact|jks-js) [0-9]')"
   expect "the environment of kq run" "DENO_V8_FLAGS=--expose-gc name=mine" \
     "$(DENO_V8_FLAGS=--expose-gc name=mine "$1" run -- env | grep -E '^(DENO_(DIR|V8|TOKIO)|KQ_CALLER|name=)' | LC_ALL=C sort | xargs)"
 }

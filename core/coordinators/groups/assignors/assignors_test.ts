@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Assignment,
   common,
@@ -93,15 +93,15 @@ const anyInput: fc.Arbitrary<AssignorInput> = topicCounts.chain((topics) =>
 );
 
 for (const assignor of [uniformAssignor, rangeAssignor]) {
-  Deno.test(`${assignor.name} gives each subscribed partition to one subscriber`, () => {
-    fc.assert(fc.property(anyInput, (given) => {
+  Deno.test(`${assignor.name} gives each subscribed partition to one subscriber`, async () => {
+    await fc.assert(fc.property(anyInput, (given) => {
       assertValid(given, assignor.assign(given));
     }));
   });
 }
 
-Deno.test("uniform balances as far as single moves can", () => {
-  fc.assert(fc.property(anyInput, (given) => {
+Deno.test("uniform balances as far as single moves can", async () => {
+  await fc.assert(fc.property(anyInput, (given) => {
     const shares = uniformAssignor.assign(given);
     const load = (memberId: string) => partitionCount(shares.get(memberId)!);
     for (const giver of given.members) {
@@ -115,8 +115,8 @@ Deno.test("uniform balances as far as single moves can", () => {
   }));
 });
 
-Deno.test("uniform changes nothing when nothing has changed", () => {
-  fc.assert(fc.property(anyInput, (given) => {
+Deno.test("uniform changes nothing when nothing has changed", async () => {
+  await fc.assert(fc.property(anyInput, (given) => {
     const shares = uniformAssignor.assign(given);
     const again = uniformAssignor.assign({
       ...given,
@@ -129,13 +129,13 @@ Deno.test("uniform changes nothing when nothing has changed", () => {
   }));
 });
 
-Deno.test("uniform moves no more than it must when members join and leave", () => {
+Deno.test("uniform moves no more than it must when members join and leave", async () => {
   const sizes = fc.record({
     partitions: fc.integer({ min: 1, max: 60 }),
     before: fc.integer({ min: 1, max: 12 }),
     after: fc.integer({ min: 1, max: 12 }),
   });
-  fc.assert(fc.property(sizes, ({ partitions, before, after }) => {
+  await fc.assert(fc.property(sizes, ({ partitions, before, after }) => {
     const old = uniformAssignor.assign(
       input(
         { a: partitions },

@@ -2,7 +2,7 @@
 // applied at once.
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   BLANK_HEARTBEAT,
   testTopics,
@@ -549,8 +549,8 @@ function assertOneOwnerEach(clients: readonly Client[]): void {
   }
 }
 
-Deno.test("whatever members do, a partition has one owner, and in the end the group is stable", () => {
-  fc.assert(
+Deno.test("whatever members do, a partition has one owner, and in the end the group is stable", async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyMove, { maxLength: 60 }),
       fc.nat(5),

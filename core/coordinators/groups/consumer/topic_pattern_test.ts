@@ -1,5 +1,5 @@
 import { ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseTopicPattern } from "./topic_pattern.ts";
 
 function matches(pattern: string, name: string): boolean {
@@ -83,7 +83,7 @@ Deno.test("a pattern that causes catastrophic backtracking matches quickly", () 
   strictEqual(matches("(.*)(.*)(.*)(.*)x", "a".repeat(249)), false);
 });
 
-Deno.test("patterns match as in JavaScript, for the syntax that both support", () => {
+Deno.test("patterns match as in JavaScript, for the syntax that both support", async () => {
   const atom = fc.constantFrom("a", "b", ".", "[ab]", "[^a]", "\\w", "\\.");
   const { pattern } = fc.letrec<{ pattern: string }>((tie) => ({
     pattern: fc.oneof(
@@ -99,7 +99,7 @@ Deno.test("patterns match as in JavaScript, for the syntax that both support", (
     unit: fc.constantFrom("a", "b", ".", "-"),
     maxLength: 6,
   });
-  fc.assert(fc.property(pattern, name, (text, topic) => {
+  await fc.assert(fc.property(pattern, name, (text, topic) => {
     strictEqual(matches(text, topic), new RegExp(`^(?:${text})$`).test(topic));
   }));
 });

@@ -1,5 +1,5 @@
 import { strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { crc32c } from "../../base/crc32c.ts";
 import { processorCrc32c } from "./crc32c.ts";
 
@@ -8,8 +8,8 @@ const compute = processorCrc32c();
 Deno.test({
   name: "the hardware CRC-32C equals ours at every length and alignment",
   ignore: compute === null,
-  fn() {
-    fc.assert(fc.property(
+  async fn() {
+    await fc.assert(fc.property(
       fc.uint8Array({ maxLength: 3500, size: "max" }),
       fc.nat(7),
       fc.nat(0xffffffff),

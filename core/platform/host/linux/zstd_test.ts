@@ -1,6 +1,6 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compressZstdOnThread, systemZstd } from "./zstd.ts";
 
 const decoder = systemZstd();
@@ -15,8 +15,8 @@ const contents = fc.array(fc.constantFrom("a", "order", "12345", "\n{}"), {
 Deno.test(
   "libzstd decodes a frame, and writes nothing past a short target",
   WITH_LIBRARY,
-  () => {
-    fc.assert(fc.property(contents, (content) => {
+  async () => {
+    await fc.assert(fc.property(contents, (content) => {
       const frame = zstdCompressSync(content);
       const memory = new Uint8Array(content.length + 64);
       const short = memory.subarray(0, content.length - 1);
@@ -31,20 +31,22 @@ Deno.test(
 Deno.test(
   "a changed frame that both decoders accept has the same content",
   WITH_LIBRARY,
-  () => {
+  async () => {
     const memory = new Uint8Array(1 << 20);
-    fc.assert(fc.property(contents, fc.nat(), fc.nat(7), (content, at, bit) => {
-      const frame = zstdCompressSync(content);
-      frame[at % frame.length] ^= 1 << bit;
-      const ours = decoder!.decompress(frame, memory);
-      let theirs: Uint8Array;
-      try {
-        theirs = new Uint8Array(zstdDecompressSync(frame));
-      } catch {
-        return;
-      }
-      if (ours !== null) deepStrictEqual(ours, theirs);
-    }));
+    await fc.assert(
+      fc.property(contents, fc.nat(), fc.nat(7), (content, at, bit) => {
+        const frame = zstdCompressSync(content);
+        frame[at % frame.length] ^= 1 << bit;
+        const ours = decoder!.decompress(frame, memory);
+        let theirs: Uint8Array;
+        try {
+          theirs = new Uint8Array(zstdDecompressSync(frame));
+        } catch {
+          return;
+        }
+        if (ours !== null) deepStrictEqual(ours, theirs);
+      }),
+    );
   },
 );
 
@@ -53,7 +55,7 @@ Deno.test(
   WITH_LIBRARY,
   async () => {
     const sources = [
-      ...fc.sample(contents, { numRuns: 20, seed: 1 }),
+      ...await fc.sample(contents, { numRuns: 20, seed: 1 }),
       crypto.getRandomValues(new Uint8Array(60_000)).subarray(61),
     ];
     await Promise.all(sources.map(async (source, index) => {

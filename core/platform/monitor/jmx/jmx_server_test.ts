@@ -2,7 +2,7 @@
 // it.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   concatBytes,
   decodeHex,
@@ -209,13 +209,13 @@ Deno.test("strings are in Java's own UTF-8", () => {
   );
 });
 
-Deno.test("corrupt objects are either read or rejected, with no other failure", () => {
+Deno.test("corrupt objects are either read or rejected, with no other failure", async () => {
   const name = { of: OBJECT_NAME, more: ["a:b=c"] };
   const whole = bytesOf([{ of: STRINGS, items: [name, name, null] }]).subarray(
     1,
   );
   const byte = fc.oneof(fc.nat(255), fc.integer({ min: 0x70, max: 0x7e }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.nat(whole.length - 1), byte)),
       (changes) => {

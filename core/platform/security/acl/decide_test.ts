@@ -1,5 +1,5 @@
 import { deepEqual, equal } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { plainAddress } from "./address.ts";
 import { type Asker, decide, mayToSome } from "./decide.ts";
 import {
@@ -167,7 +167,7 @@ Deno.test("whether a principal may write to at least one topic", () => {
   equal(some([about("a", [rule("Write")]), about("*", [deny])], true), false);
 });
 
-Deno.test("the index finds the same ACLs as a linear search", () => {
+Deno.test("the index finds the same ACLs as a linear search", async () => {
   const name = fc.stringMatching(/^[ab*]{1,4}$/);
   const entry = fc.record({
     resourceType: fc.constantFrom<ResourceType>("Topic", "Group"),
@@ -185,7 +185,7 @@ Deno.test("the index finds the same ACLs as a linear search", () => {
       { maxLength: 3 },
     ),
   });
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.array(entry, { maxLength: 12 }),
     fc.constantFrom<Operation>(...operationsOf.Topic),
     name,

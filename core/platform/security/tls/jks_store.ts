@@ -1,6 +1,7 @@
 // Java's own formats of key stores: JKS and JCEKS.
 
-import jks from "jks-js";
+// The package's main module would add a second version of node-forge to every bundle.
+import JksParser from "jks-js/parser";
 import { bytesEqual, concatBytes, encodeUtf8 } from "../../base/bytes.ts";
 import { derValues } from "../../base/der.ts";
 import { hash } from "../../base/hash.ts";
@@ -41,10 +42,7 @@ export async function readJks(
     // The two formats differ only in their first bytes and in how keys are encrypted.
     const asJks = Buffer.from(bytes);
     asJks.writeUInt32BE(JKS_MAGIC);
-    const entries = jks.parseJks(
-      asJks,
-      undefined as never,
-    ) as unknown as readonly JksEntry[];
+    const entries = new JksParser(asJks).parse() as readonly JksEntry[];
     const password = (key ?? store)?.reveal() ?? "";
     const decrypt = storeKind(bytes) === "JKS"
       ? decryptJksKey

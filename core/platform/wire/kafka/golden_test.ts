@@ -1,6 +1,6 @@
 import { gunzipSync } from "node:zlib";
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   checkMessageLine,
   type MessageLine,
@@ -75,7 +75,7 @@ Deno.test("a message truncated anywhere is rejected with the position", () => {
   }
 });
 
-Deno.test("mutated bytes decode or are rejected, in bounded memory", () => {
+Deno.test("mutated bytes decode or are rejected, in bounded memory", async () => {
   const seed = 20240917;
   const all = lines.flat();
   const property = fc.property(
@@ -96,5 +96,5 @@ Deno.test("mutated bytes decode or are rejected, in bounded memory", () => {
       ok(Deno.memoryUsage().heapUsed - heapBefore < 16 * 1024 * 1024);
     },
   );
-  fc.assert(property, { seed, numRuns: 5000 });
+  await fc.assert(property, { seed, numRuns: 5000 });
 });

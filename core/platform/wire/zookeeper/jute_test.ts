@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Reader } from "../reader.ts";
 import { Writer } from "../writer.ts";
 import { juteCodec, type JuteRecord, type JuteType, record } from "./jute.ts";
@@ -84,10 +84,10 @@ const schemas = (Object.values(records) as unknown[]).filter((
   typeof each === "object" && each !== null && "fields" in each
 );
 
-Deno.test("every record decodes to what was encoded, and never reads beyond its end", () => {
+Deno.test("every record decodes to what was encoded, and never reads beyond its end", async () => {
   equal(schemas.length, 52);
   for (const schema of schemas) {
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary(schema), (value) => {
         const bytes = encode(schema, value);
         const reader = new Reader(bytes);

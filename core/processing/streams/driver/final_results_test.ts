@@ -1,7 +1,7 @@
 // Final results of windows, where Kafka Streams loses those that expire as they close.
 
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { TimeWindows } from "../api.ts";
 import { serdes, streamsBuilder, testDriver } from "../mod.ts";
 
@@ -24,8 +24,8 @@ const records = fc.array(
 for (const [name, windows] of Object.entries(WINDOWS)) {
   // After the grace period, a record can extend a session that has already been emitted.
   const lateMaxMs = name === "session" ? windows.graceMs - 1 : Infinity;
-  Deno.test(`each ${name} window is emitted once, with its last update`, () => {
-    fc.assert(
+  Deno.test(`each ${name} window is emitted once, with its last update`, async () => {
+    await fc.assert(
       fc.property(
         records,
         fc.constantFrom("0", "100000"),

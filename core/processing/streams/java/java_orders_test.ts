@@ -1,7 +1,7 @@
 // Iteration orders, compared with Java's.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   hashOfLatin1Bytes,
   hashOfText,
@@ -46,16 +46,16 @@ Deno.test("a hash set drops deleted items", () => {
   strictEqual(set.size, 0);
 });
 
-Deno.test("a tree set is sorted if its order does not change", () => {
-  fc.assert(fc.property(fc.array(fc.integer()), (numbers) => {
+Deno.test("a tree set is sorted if its order does not change", async () => {
+  await fc.assert(fc.property(fc.array(fc.integer()), (numbers) => {
     const set = new JavaTreeSet<number>((a, b) => a - b);
     for (const number of numbers) set.add(number);
     deepStrictEqual([...set], [...new Set(numbers)].sort((a, b) => a - b));
   }));
 });
 
-Deno.test("a priority queue returns the least item first", () => {
-  fc.assert(fc.property(fc.array(fc.integer()), (numbers) => {
+Deno.test("a priority queue returns the least item first", async () => {
+  await fc.assert(fc.property(fc.array(fc.integer()), (numbers) => {
     const queue = new JavaPriorityQueue<number>((a, b) => a - b);
     for (const number of numbers) queue.add(number);
     const polled = numbers.map(() => queue.poll());

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { Databases } from "../../../platform/host/database.ts";
 import { HostError } from "../../../platform/host/host.ts";
@@ -10,12 +10,12 @@ import { TaskState } from "./task_state.ts";
 /** Runs a test with the databases of this machine, and with those in memory. */
 function withBoth(
   name: string,
-  job: (databases: Databases, directory: string) => void,
+  job: (databases: Databases, directory: string) => void | Promise<void>,
 ): void {
-  Deno.test(`${name} (SQLite)`, () => {
+  Deno.test(`${name} (SQLite)`, async () => {
     const directory = Deno.makeTempDirSync();
     try {
-      job(nodeDatabases(), directory);
+      await job(nodeDatabases(), directory);
     } finally {
       Deno.removeSync(directory, { recursive: true });
     }
@@ -41,9 +41,9 @@ const steps = fc.array(
 
 withBoth(
   "a table is a sorted map that a crash sets back to its last commit",
-  (databases, directory) => {
+  async (databases, directory) => {
     let run = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         const path = `${directory}/${run++}/0_0.db`;
         let state = new TaskState(databases.open(path));

@@ -1,10 +1,10 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SortedMap } from "./sorted_map.ts";
 
 const key = fc.nat(2000).map((number) => number.toString(36));
 
-Deno.test("ranges of a sorted map are those of a sorted list", () => {
+Deno.test("ranges of a sorted map are those of a sorted list", async () => {
   const steps = fc.array(
     fc.oneof(
       { weight: 4, arbitrary: fc.record({ set: key }) },
@@ -17,7 +17,7 @@ Deno.test("ranges of a sorted map are those of a sorted list", () => {
     ),
     { maxLength: 60 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { maxLength: 900 }), steps, (first, rest) => {
       const map = new SortedMap<string>();
       const model = new Set<string>();

@@ -2,7 +2,7 @@
 // restored from their changelogs.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NO_HEADERS } from "../../../platform/record/record.ts";
 import { TaskMeters } from "../metrics/task_meters.ts";
 import { serdes } from "../serdes.ts";
@@ -45,13 +45,13 @@ const plan = (draft: Partial<StoreDraft> = {}) =>
 const key = fc.constantFrom("", "a", "aa", "b", "ä");
 const cacheBytes = fc.constantFrom(0, 300, 10_000);
 
-Deno.test("a key-value store is a map, whatever its cache holds", () => {
+Deno.test("a key-value store is a map, whatever its cache holds", async () => {
   const steps = fc.array(fc.oneof(
     fc.record({ put: key, value: fc.option(fc.nat(9)) }),
     fc.record({ from: fc.option(key), to: fc.option(key) }),
     fc.constant("flush" as const),
   ));
-  fc.assert(fc.property(steps, cacheBytes, (steps, bytes) => {
+  await fc.assert(fc.property(steps, cacheBytes, (steps, bytes) => {
     const context = contextOf(bytes);
     const store = new KeyValueStore<string, number[]>(plan(), context);
     const model = new Map<string, number[]>();
@@ -114,7 +114,7 @@ Deno.test("caches of a task stay within their bytes", () => {
   for (let i = 0; i < 100; i++) deepStrictEqual(store.get(`key-${i}`), [i]);
 });
 
-Deno.test("windows are read by key and by time, cached or not", () => {
+Deno.test("windows are read by key and by time, cached or not", async () => {
   const steps = fc.array(fc.oneof(
     fc.record({
       key,
@@ -123,7 +123,7 @@ Deno.test("windows are read by key and by time, cached or not", () => {
     }),
     fc.constant("flush" as const),
   ));
-  fc.assert(
+  await fc.assert(
     fc.property(steps, cacheBytes, fc.boolean(), (steps, bytes, isByTime) => {
       const draft = { of: "window", retentionMs: 1000, windowMs: 10, isByTime };
       const context = contextOf(bytes);

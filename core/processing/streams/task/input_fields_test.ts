@@ -1,5 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { BATCH_HEADER_BYTES } from "../../../platform/record/batch_header.ts";
 import {
@@ -48,8 +48,8 @@ function seen(batch: Uint8Array, options: DecodeBatchOptions): unknown {
   }
 }
 
-Deno.test("records left in their batch read like other records, even corrupt ones", () => {
-  fc.assert(
+Deno.test("records left in their batch read like other records, even corrupt ones", async () => {
+  await fc.assert(
     fc.property(batches, fc.nat(), fc.nat(255), (batch, at, byte) => {
       const { read } = RecordInPlace;
       deepStrictEqual(seen(batch, { read }), seen(batch, {}));

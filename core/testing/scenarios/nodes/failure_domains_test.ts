@@ -2,7 +2,7 @@
 // machines, and brokers that lack them. Each test draws machines, and what their nodes' files say.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decideRepair } from "../../../broker/features/self_repair/decide_repair.ts";
 import type { DescribedPartition } from "../../../client/admin/types.ts";
 import { decideReplicationFactor } from "../../../replication/controller/reassignment/decide_replication_factor.ts";
@@ -232,10 +232,10 @@ function isApart(
   );
 }
 
-function forAllSites(
+async function forAllSites(
   check: (brokers: readonly SiteBroker[], drawn: Drawn) => void,
-): void {
-  fc.assert(
+): Promise<void> {
+  await fc.assert(
     fc.property(sites, (drawn) => {
       const brokers = brokersOf(drawn);
       fc.pre(brokers.length >= drawn.factor);

@@ -2,7 +2,7 @@
 // Each test draws a site, and compares a placement with that of its twin with one broker on each node.
 
 import { equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decideRepair } from "../../../broker/features/self_repair/decide_repair.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
@@ -230,8 +230,10 @@ function assertApart(rows: Rows): void {
 }
 
 /** Wherever the site with one broker on each node finds a placement, its twin must find an equal one. */
-function compareSites(place: (site: Site, drawn: Drawn) => Rows): void {
-  fc.assert(
+async function compareSites(
+  place: (site: Site, drawn: Drawn) => Rows,
+): Promise<void> {
+  await fc.assert(
     fc.property(sites, (drawn) => {
       try {
         place(new Site(drawn, 1), drawn);
@@ -245,22 +247,22 @@ function compareSites(place: (site: Site, drawn: Drawn) => Rows): void {
   );
 }
 
-Deno.test("new topics and added partitions are on separate nodes", () => {
-  compareSites((site) => site.assign(true));
-  compareSites((site) => site.assign(false));
+Deno.test("new topics and added partitions are on separate nodes", async () => {
+  await compareSites((site) => site.assign(true));
+  await compareSites((site) => site.assign(false));
 });
 
-Deno.test("plans keep replicas on separate nodes", () => {
-  compareSites((site) => site.plan({ even: "all" }));
-  compareSites((site, { factor }) =>
+Deno.test("plans keep replicas on separate nodes", async () => {
+  await compareSites((site) => site.plan({ even: "all" }));
+  await compareSites((site, { factor }) =>
     site.plan({ replicationFactor: factor + 1 })
   );
-  compareSites((site) => site.plan({}, 1));
-  compareSites((site) => site.plan({ evenTopics: true, even: [2] }, 1));
+  await compareSites((site) => site.plan({}, 1));
+  await compareSites((site) => site.plan({ evenTopics: true, even: [2] }, 1));
 });
 
-Deno.test("self-repair keeps replicas on separate nodes", () => {
-  compareSites((site) => site.repair());
+Deno.test("self-repair keeps replicas on separate nodes", async () => {
+  await compareSites((site) => site.repair());
 });
 
 const NODE_3_OFFLINE: Drawn = {

@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { compress } from "../../../platform/compress/codecs.ts";
 import { applyPatch, diff } from "./json_patch.ts";
@@ -19,8 +19,8 @@ const { value } = fc.letrec((tie) => ({
 }));
 const stored = (json: unknown) => JSON.parse(JSON.stringify(json));
 
-Deno.test("a patch turns one value into the other, and equal values have none", () => {
-  fc.assert(
+Deno.test("a patch turns one value into the other, and equal values have none", async () => {
+  await fc.assert(
     fc.property(value, value, (old, next) => {
       const patch = diff(old, next);
       deepEqual(
@@ -37,13 +37,13 @@ Deno.test("a patch turns one value into the other, and equal values have none", 
   throws(() => applyPatch([1, 2], [1, [0, 2], [0, 2]]), /does not fit/);
 });
 
-Deno.test("a set of ranges equals a set of bytes", () => {
+Deno.test("a set of ranges equals a set of bytes", async () => {
   const range = fc.record({
     pack: fc.constant("p"),
     position: fc.nat(40),
     sizeBytes: fc.integer({ min: 1, max: 6 }),
   });
-  fc.assert(fc.property(fc.array(range), range, (added, asked) => {
+  await fc.assert(fc.property(fc.array(range), range, (added, asked) => {
     const bytesOf = (position: number, length: number) =>
       Array.from({ length }, (_, at) => position + at);
     const ranges = new PackRanges();
@@ -72,8 +72,8 @@ Deno.test("a small object cannot expand without limit, but a backup can write an
   equal((unpackJson(packJson(many)) as number[]).length, 2_200_001);
 });
 
-Deno.test("arbitrary JSON is not a manifest, and a page cannot contain itself", () => {
-  fc.assert(
+Deno.test("arbitrary JSON is not a manifest, and a page cannot contain itself", async () => {
+  await fc.assert(
     fc.property(
       value,
       (json) => throws(() => checkManifest(json as Manifest), TypeError),

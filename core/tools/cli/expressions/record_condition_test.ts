@@ -1,5 +1,5 @@
 import { equal, ok, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { parseCondition } from "./record_condition.ts";
 import { RecordFields } from "../formats/record_fields.ts";
@@ -118,7 +118,7 @@ Deno.test("a number with a comma is an error, and text with one is not", () => {
   ok(holds("value == 1,5", "1,5"));
 });
 
-Deno.test("a syntax error in a condition is reported with its position", () => {
+Deno.test("a syntax error in a condition is reported with its position", async () => {
   throws(() => holds("value.id =="), /at column 12, got the end/);
   throws(() => holds("valeu.id == 1"), /no field "valeu".*value/);
   throws(() => holds("key == a b"), /and, or at column 10, got "b"/);
@@ -128,7 +128,7 @@ Deno.test("a syntax error in a condition is reported with its position", () => {
     ...'key value timestamp header . [ ] ( ) " \\ == < 7 a not or'.split(" "),
     " ",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word), (words) => {
       try {
         return typeof holds(words.join("")) === "boolean";

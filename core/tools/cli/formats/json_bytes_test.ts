@@ -1,5 +1,5 @@
 import { deepEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { JsonObjectParser, JsonString } from "./json_bytes.ts";
 
@@ -39,7 +39,7 @@ function assertParsesAsRuntime(
   );
 }
 
-Deno.test("JsonObjectParser accepts and returns what JSON.parse does", () => {
+Deno.test("JsonObjectParser accepts and returns what JSON.parse does", async () => {
   const parser = new JsonObjectParser(NAMES);
   const values = fc.oneof(
     fc.json({ maxDepth: 2 }),
@@ -80,7 +80,7 @@ Deno.test("JsonObjectParser accepts and returns what JSON.parse does", () => {
     fc.constantFrom(0, 0xff, ...encodeUtf8('"\\,:{}[]-+0.e \t')),
     { maxLength: 1 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       objects,
       fc.nat(),

@@ -1,5 +1,5 @@
 import { deepEqual, equal, rejects, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { scannerOf } from "./byte_scanner.ts";
 import { ByteScanner } from "./byte_scanner.ts";
 import type { InputRecord, PrintedRecord } from "./printed_record.ts";
@@ -186,7 +186,7 @@ Deno.test("a format with sizes reads back what it prints", async () => {
     headers: fc.array(fc.record({ key: fc.string(), value: content })),
   }));
   const write = recordFormatter(format);
-  await fc.assert(fc.asyncProperty(records, async (inputs) => {
+  await fc.assert(fc.property(records, async (inputs) => {
     const stream = inputs.flatMap((input) => [
       ...write({ ...RECORD, ...input }),
     ]);
@@ -199,7 +199,7 @@ Deno.test("a format with sizes reads back what it prints", async () => {
 });
 
 Deno.test("ByteScanner finds delimiters across chunk boundaries", async () => {
-  await fc.assert(fc.asyncProperty(
+  await fc.assert(fc.property(
     fc.array(fc.constantFrom("a", "b", "ab", "||", "|"), { maxLength: 30 }),
     async (chunks) => {
       const queue = chunks.map(bytes);
@@ -217,14 +217,14 @@ Deno.test("ByteScanner finds delimiters across chunk boundaries", async () => {
   ));
 });
 
-Deno.test("a record survives a JSON round trip: text, bytes, null, empty, headers", () => {
+Deno.test("a record survives a JSON round trip: text, bytes, null, empty, headers", async () => {
   const content = fc.option(fc.uint8Array({ maxLength: 20 }));
   const record = fc.record({
     key: content,
     value: content,
     headers: fc.array(fc.record({ key: fc.string(), value: content })),
   });
-  fc.assert(fc.property(record, (input) => {
+  await fc.assert(fc.property(record, (input) => {
     const line = JSON.stringify(recordToJson({ ...RECORD, ...input }));
     const { key, value, headers, partition, timestampMs } = fromJson(
       line,
@@ -268,7 +268,7 @@ Deno.test("recordFromJson() rejects input that would be sent incorrectly", () =>
 
 Deno.test("recordReader reads and numbers the same lines from chunks of any size", () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof(fc.constant(0), fc.nat(40), fc.nat(9000)), {
         maxLength: 90,
         size: "max",

@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { OffsetMap, type Point } from "./offset_map.ts";
 
 const ORIGIN = {
@@ -17,9 +17,9 @@ function reloaded(
   return OffsetMap.load(slots)!;
 }
 
-Deno.test("every offset maps to the next mirrored record, in both directions", () => {
+Deno.test("every offset maps to the next mirrored record, in both directions", async () => {
   const run = fc.tuple(fc.nat(2), fc.nat(2), fc.integer({ min: 1, max: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(run, { maxLength: 120, size: "max" }), (runs) => {
       const written = OffsetMap.begin(ORIGIN, [0, 0], null),
         records: Point[] = [];

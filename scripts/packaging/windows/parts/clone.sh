@@ -6,4 +6,4 @@ mv "$drive/packages/kq" .
 succeeds "the wheel builds" test -s kq/dist/kq_kafka-*.whl
 rm -rf kq
 expect "kq run" orders "$(output in_cmd 'kq run --topic orders -- kq topic list -o name')"
-expect "the notices" 4 "$(in_cmd 'kq version --licenses' | grep -cE '^== (Deno|ajv|preact|node-rsa) [0-9]')"
+expect "the notices" 4 "$(in_cmd 'kq version --licenses' | grep -cE '^== (Deno|ajv|preact|jks-js) [0-9]')"

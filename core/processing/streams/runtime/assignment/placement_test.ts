@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Instance,
   type PlacementRules,
@@ -58,8 +58,8 @@ const groups = fc.record({
   warmupsMax: fc.integer({ min: 1, max: 4 }),
 });
 
-Deno.test("a group converges: state is caught up, tasks are balanced, and nothing moves", () => {
-  fc.assert(
+Deno.test("a group converges: state is caught up, tasks are balanced, and nothing moves", async () => {
+  await fc.assert(
     fc.property(groups, (group) => {
       const { instanceCount, partitionCount } = group;
       const tasks = {
