@@ -52,7 +52,8 @@ const CLIENTS: Readonly<Record<string, () => Promise<string[]>>> = {
   "PyPI ksql-python-ng 0.29.0.1": python(
     "ng",
     "ksql-python-ng==0.29.0.1",
-    "httpx==0.29.0",
+    // It passes `cert`, which later releases of httpx reject.
+    "httpx==0.27.2",
   ),
   "PyPI ksqldb 1.0.1": python("ksqldb", "ksqldb==1.0.1"),
   "PyPI jetblack-ksql-dbapi 0.2.1": python(

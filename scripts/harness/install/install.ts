@@ -107,10 +107,12 @@ export async function debianTool(
 }
 
 const PYTHON_VERSION = "3.15";
-/** The last Python for each package that fails on the current one. It comes from conda-forge. */
+/** An older Python for each package that fails on the current one. It comes from conda-forge. */
 const OLDER_PYTHONS: Readonly<Record<string, string>> = {
   // Its copy of `six` uses an import hook that Python 3.12 removed.
   "kafka-python==2.0.2": "3.11",
+  // It imports `telnetlib`, which Python 3.13 removed.
+  "ksql-python-ng==0.29.0.1": "3.11",
 };
 
 /**

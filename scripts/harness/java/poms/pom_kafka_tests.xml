@@ -105,15 +105,16 @@
       <version>${kafka}</version>
       <classifier>test-fixtures</classifier>
     </dependency>
+    <!-- The JUnit release that Kafka's test libraries depend on. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>6.1.3</version>
+      <version>5.14.4</version>
     </dependency>
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
-      <version>6.1.3</version>
+      <version>1.14.4</version>
     </dependency>
     <dependency>
       <groupId>org.mockito</groupId>
