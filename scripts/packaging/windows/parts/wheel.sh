@@ -1,7 +1,8 @@
 # pip for Windows installs the wheel in a virtual environment, with pytest and confluent-kafka.
 
 quietly in_cmd 'python -m venv env'
-quietly in_cmd "env\\Scripts\\pip install --no-compile D:\\packages\\$(basename "$drive"/packages/*.whl) pytest confluent-kafka"
+# conda-forge has no Python 3.15 for Windows yet.
+quietly in_cmd "env\\Scripts\\pip install --ignore-requires-python --no-compile D:\\packages\\$(basename "$drive"/packages/*.whl) pytest confluent-kafka"
 cp "$root/examples/testing/test_orders.py" .
 succeeds pytest in_cmd 'env\Scripts\pytest -W error test_orders.py'
 expect "kq run" orders "$(output in_cmd 'env\Scripts\kq run --topic orders -- env\Scripts\kq topic list -o name')"
