@@ -182,7 +182,7 @@ export const kminion: Check = async (stage) => {
 export const telegraf: Check = async (stage) => {
   const tool = await goTool("telegraf", [
     "-tags=custom,inputs.jolokia2_agent,inputs.prometheus",
-    "github.com/influxdata/telegraf/cmd/telegraf@v1.41.0",
+    "github.com/influxdata/telegraf/cmd/telegraf@v1.38.4",
   ]);
   const [broker, coordinator] = [stage.broker, stage.coordinator].map((
     { http },
