@@ -73,7 +73,6 @@ interface LogEnd {
   readonly log: PartitionLog;
   readonly endOffset: number;
   readonly sinceMs: number;
-  readonly isDurable: boolean;
   readonly reportedGroups: Set<string>;
 }
 
@@ -82,7 +81,7 @@ export class LogReconciler {
   readonly #options: LogReconcilerOptions;
   /** Logs that were not complete at the start, and have not been led since. */
   readonly #recovered: WeakSet<PartitionLog>;
-  /** Logs that went through a power cut without a journal. */
+  /** Logs that went through a power cut without an intact journal. */
   readonly #unjournaled: WeakSet<PartitionLog>;
   /** The `leadershipId` in which each partition was last examined. */
   readonly #examined = new WeakMap<Partition, number>();
@@ -104,7 +103,9 @@ export class LogReconciler {
     );
     this.#unjournaled = new WeakSet(
       options.logDirs.directories.flatMap((each) =>
-        each.mayLackAcknowledged ? [...each.logs.values()] : []
+        each.mayLackAcknowledged || each.hadCorruptJournal
+          ? [...each.logs.values()]
+          : []
       ),
     );
   }
@@ -134,20 +135,19 @@ export class LogReconciler {
       partition.leadership;
     const isFresh = recoveryEpoch === leaderEpoch ||
       (this.#recovered.delete(log) && replicas.length === 1);
-    const isDurable = !isRecovering && !this.#unjournaled.has(log) &&
-      durabilityOf(log.topic, log.config, false) === "awaited" &&
-      assessReplica(log.integrity) === "complete";
     if (isFresh) {
-      // Records with acks=1 may be lost although a group has committed them.
+      // Records with acks=1 may be lost, although a group has committed them or a transaction has them.
       this.#logEnds.add({
         log,
         endOffset: log.logEndOffset,
         sinceMs: this.#options.host.clock.monotonicMs(),
-        isDurable,
         reportedGroups: new Set(),
       });
     }
-    if (isDurable) return;
+    const hasAllMarkers = !isRecovering && !this.#unjournaled.has(log) &&
+      durabilityOf(log.topic, log.config, false) === "awaited" &&
+      assessReplica(log.integrity) === "complete";
+    if (hasAllMarkers) return;
     if (isFresh) {
       this.#hold(partition, log, log.logEndOffset);
     } else if (recoveryEpoch !== undefined) {
@@ -241,15 +241,9 @@ export class LogReconciler {
         previousMarkerMs,
       })),
       logEnds: logEnds.map((
-        { log: { topic, partition }, endOffset, sinceMs, isDurable },
+        { log: { topic, partition }, endOffset, sinceMs },
       ) => (
-        {
-          topic,
-          partition,
-          endOffset,
-          ageMs: Math.ceil(nowMs - sinceMs),
-          isDurable,
-        }
+        { topic, partition, endOffset, ageMs: Math.ceil(nowMs - sinceMs) }
       )),
     };
     const responses = (await Promise.all([

@@ -3,9 +3,10 @@
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
-import { encodeUtf8 } from "../../platform/base/bytes.ts";
-import { replaceFile } from "../../platform/host/replace_file.ts";
+import { decodeLatin1, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { readWhole, replaceFile } from "../../platform/host/replace_file.ts";
 import { sleep } from "../../platform/host/host.ts";
+import { JOURNAL_FILES } from "../../log/journal/journal_format.ts";
 import { replayJournal } from "../../log/journal/replay_journal.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import {
@@ -34,11 +35,12 @@ const logOf = ({ broker }: TestBroker, topic: string): PartitionLog =>
 async function cutPower(
   sim: SimHost,
   damage?: () => Promise<void>,
+  config: typeof CONFIG = CONFIG,
 ): Promise<TestBroker> {
   sim.crash("power", "lost");
   sim.restart();
   await damage?.();
-  const broker = await TestBroker.start(sim.host, CONFIG);
+  const broker = await TestBroker.start(sim.host, config);
   await sleep(sim.host.clock, 1000);
   return broker;
 }
@@ -49,11 +51,12 @@ const lossKinds = ({ broker }: TestBroker) =>
 /** Runs a test on a machine whose power it may cut. */
 function withMachine(
   test: (sim: SimHost, broker: TestBroker) => Promise<TestBroker>,
+  config: typeof CONFIG = CONFIG,
 ): Promise<void> {
   const observer = simHost(1, { name: "observer" });
   const sim = simHost(2, { loop: observer.loop });
   return observer.run(async () => {
-    const broker = await TestBroker.start(sim.host, CONFIG);
+    const broker = await TestBroker.start(sim.host, config);
     await broker.createTopic("t");
     await (await test(sim, broker)).stop();
   });
@@ -116,37 +119,84 @@ for (const version of [OLDER_PRODUCE, NEWER_PRODUCE]) {
     }));
 }
 
-for (const hasJournal of [true, false]) {
-  Deno.test(`an open transaction in a synced topic ${hasJournal ? "continues after a power cut" : "is aborted after a power cut under Apache Kafka"}`, () =>
+const SYNCED = { ...CONFIG, "write.caching": "false" };
+
+/** Changes a byte of this text in the journal. */
+async function corruptJournal(
+  { host: { disk } }: SimHost,
+  path: string,
+  text: string,
+): Promise<void> {
+  for (const name of JOURNAL_FILES) {
+    const at = decodeLatin1(readWhole(disk, `${path}/${name}`)!).indexOf(text);
+    if (at === -1) continue;
+    const file = disk.open(`${path}/${name}`, "write");
+    file.writeAt(new Uint8Array(1), at);
+    await file.sync();
+    file.close();
+  }
+}
+
+for (const cause of ["acks=1", "a corrupt journal", "a former write.caching"]) {
+  Deno.test(`a transaction that lost records through ${cause} cannot commit`, () =>
     withMachine(async (sim, before) => {
-      const admin = createAdmin(sim.host, {
-        "bootstrap.servers": "127.0.0.1:9092",
-      });
-      await admin.deleteTopics(["t"]);
-      await admin.createTopics([{
-        name: "t",
-        partitionCount: 1,
-        configs: { "write.caching": "false" },
-      }]);
-      await admin.close();
       const producer = await TestProducer.begin(before, "x", NEWER_PRODUCE);
       await producer.write(["a"]);
       await sleep(sim.host.clock, 1000);
-      const { directoryPath } = logOf(before, "t");
+      const log = logOf(before, "t");
+      await log.flush();
+      for (const value of ["the second", "c", "d"]) {
+        await producer.send(producer.batch([value]), {
+          acks: cause === "acks=1" ? 1 : -1,
+        });
+      }
       const after = await cutPower(sim, async () => {
-        if (hasJournal) return;
+        if (cause !== "a corrupt journal") return;
+        await corruptJournal(sim, log.directoryPath, "the second");
+      }, SYNCED);
+      await producer.reconnect(after);
+      notEqual(await producer.end(true), 0);
+      return after;
+    }, cause === "a former write.caching" ? CONFIG : SYNCED));
+}
+
+for (const cause of ["under Apache Kafka", "with a corrupt journal"]) {
+  Deno.test(`a marker that a synced topic lost ${cause} is written again`, () =>
+    withMachine(async (sim, before) => {
+      const producer = await TestProducer.begin(before, "x", NEWER_PRODUCE);
+      // The first marker rolls a segment, whose first appends bypass the journal.
+      await producer.write(["a"]);
+      await producer.end(true);
+      await sleep(sim.host.clock, 100);
+      await producer.write(["b"]);
+      await sleep(sim.host.clock, 1000);
+      const log = logOf(before, "t"), { directoryPath } = log;
+      const sizeBytes = log.segments.active.sizeBytes;
+      await log.flush();
+      await logOf(before, "__transaction_state").flush();
+      await producer.write(["the second"]);
+      equal(await producer.end(false), 0);
+      await sleep(sim.host.clock, 100);
+      await logOf(before, "__transaction_state").flush();
+      const after = await cutPower(sim, async () => {
+        if (cause === "with a corrupt journal") {
+          return await corruptJournal(sim, directoryPath, "the second");
+        }
         const { disk } = sim.host;
         await replayJournal(disk, directoryPath, () => {});
+        const file = disk.open(log.segments.active.log.path, "write");
+        file.truncate(sizeBytes);
+        file.close();
         // As Apache Kafka writes it.
         await replaceFile(
           disk,
           `${directoryPath}/recovery-point-offset-checkpoint`,
           encodeUtf8("0\n0\n"),
         );
-      });
-      equal(logOf(after, "t").lastStableOffset === 0, hasJournal);
+      }, SYNCED);
+      equal(logOf(after, "t").lastStableOffset, 4);
       return after;
-    }));
+    }, SYNCED));
 }
 
 Deno.test("a committed offset beyond the recovered log is reported", () =>

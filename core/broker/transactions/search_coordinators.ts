@@ -45,7 +45,7 @@ export async function searchCoordinators(
   const nowMs = broker.host.clock.wallMs();
   const logEnds = new Map(request.logEnds.map((each, logIndex) => [
     `${each.partition} ${each.topic}`,
-    { ...each, logIndex, sinceMs: nowMs - each.ageMs },
+    { logIndex, endOffset: each.endOffset, sinceMs: nowMs - each.ageMs },
   ]));
   const outcomes: number[] = request.transactions.map(() => Outcome.NOT_FOUND);
   const transactionPartitions: number[] = [];
@@ -54,10 +54,10 @@ export async function searchCoordinators(
     try {
       for (const state of [...shard.state.open.values()]) {
         const mayLackRecords = state.status === "Ongoing" &&
-          listPartitions(state.partitions).some(({ topic, partition }) => {
-            const end = logEnds.get(`${partition} ${topic}`);
-            return end?.isDurable === false && state.startTimeMs < end.sinceMs;
-          });
+          listPartitions(state.partitions).some(({ topic, partition }) =>
+            state.startTimeMs <
+              (logEnds.get(`${partition} ${topic}`)?.sinceMs ?? -Infinity)
+          );
         if (mayLackRecords) await broker.transactions.fence(state);
       }
       const found = await findOutcomes(broker, shard, request);

@@ -20,6 +20,8 @@ export interface BrokerStage extends ScenarioRun {
 
 /** Crashes the broker, and restarts it whenever it is down. */
 export class BrokerSupervisor {
+  /** By the client's clock, when the broker returned from its last power cut; `Infinity` while it is down. */
+  restartedMs = -Infinity;
   readonly #stage: BrokerStage;
   readonly #overrides: { readonly [key: string]: string | number };
   readonly #topicsMade: string[] = [];
@@ -103,12 +105,14 @@ export class BrokerSupervisor {
       // tell which parts of the page cache are on disk.
       server.crash("power");
       this.#running = null;
+      this.restartedMs = Infinity;
       await sleep(client.host.clock, random.between(10, 2000));
       server.disk.clearFaults();
       server.restart();
       if (random.chance(0.2)) server.disk.crashAtCall(1 + random.below(60));
       try {
         this.#running = await this.#start();
+        this.restartedMs = client.host.clock.monotonicMs();
         logger(`started at ${Math.round(client.loop.nowMs)} ms`);
       } catch (error) {
         const isFault = server.isCrashed || error instanceof HostError;

@@ -62,6 +62,8 @@ interface SimProducerOptions {
   readonly group: string;
   readonly topic: string;
   readonly partitionCount: number;
+  /** The end of the last power cut, which aborts the open transactions. */
+  readonly restartedMs: () => number;
   readonly isOver: () => boolean;
   /** Creates the history writer for one producer instance. */
   readonly historyOf: (process: string) => HistoryWriter;
@@ -414,9 +416,11 @@ class Life {
     const { host } = this.#options;
     const tookMs = host.clock.monotonicMs() - this.#begunMs;
     const isOverdue = tookMs >= this.#timeoutMs;
+    const wasCut = this.#options.restartedMs() >= this.#begunMs;
     const rejected = new RejectedError(`${what} of ${this.#transaction}`, code);
     check(
-      (FENCED.has(code) || ENDED.has(code)) && (this.#isGhost || isOverdue),
+      (FENCED.has(code) || ENDED.has(code)) &&
+        (this.#isGhost || isOverdue || wasCut),
       `${rejected.message} after ${tookMs} ms, with ${this.#timeoutMs} ms to be had`,
     );
     return rejected;

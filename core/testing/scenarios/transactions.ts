@@ -106,7 +106,7 @@ class Story {
     await supervisor.begin(makeTopics);
     const producers = Array.from(
       { length: PRODUCER_COUNT },
-      (_, i) => this.#producer(`p${i}`),
+      (_, i) => this.#producer(`p${i}`, supervisor),
     );
     const running = Promise.all(producers.map((each) => each.run()));
     const reading = Promise.all([
@@ -133,7 +133,10 @@ class Story {
     await this.#startAgain();
   }
 
-  #producer(name: string): SimTransactionProducer {
+  #producer(
+    name: string,
+    supervisor: BrokerSupervisor,
+  ): SimTransactionProducer {
     const { client, logger } = this.#stage;
     return new SimTransactionProducer({
       host: client.host,
@@ -143,6 +146,7 @@ class Story {
       group: groupOf(name),
       topic: TOPIC,
       partitionCount: PARTITION_COUNT,
+      restartedMs: () => supervisor.restartedMs,
       isOver: () => this.#isOver,
       historyOf: (process) => this.#historyOf(process),
       logger,

@@ -28,8 +28,6 @@ export const reconcileLogsRequest = message({
         endOffset: "int64",
         /** How long ago that was. Offsets committed since then are valid. */
         ageMs: "int64",
-        /** Whether the log has all that was acknowledged with `acks=all`, so that its transactions can continue. */
-        isDurable: { type: "bool", tag: 0, default: false },
       },
     },
   },
