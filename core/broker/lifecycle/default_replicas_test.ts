@@ -123,6 +123,8 @@ Deno.test("after a cluster has grown, health names the topics whose single repli
     );
     await kq("config set topic orders min.insync.replicas=1");
     match(await kq("cluster health"), /only one replica, .*: payments \(/);
+    await kq("config set topic payments min.insync.replicas=2");
+    await kq("doctor --only min-insync");
     await kq("topic alter payments --replication-factor 3");
     doesNotMatch(await kq("cluster health"), /only one replica/);
   });

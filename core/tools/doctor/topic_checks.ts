@@ -62,14 +62,19 @@ export const topicChecks: readonly Check[] = [{
   name: "min-insync",
   ofCluster: (cluster) =>
     // An internal topic needs no more in-sync replicas than it has, and grows with the
-    // cluster.
-    ofEach(cluster.topics, async (topic) =>
-      topic.isInternal && cluster.brokers.length < 3 ? [] : tooFewSpare(
-        `topic ${topic.name}`,
-        factorOf(topic),
-        Number((await cluster.topicTexts(topic.name)).get(MIN_IN_SYNC) ?? 1),
-        commandOn("kq config set topic", topic.name),
-      )),
+    // cluster. For a single replica, `replication` has the fix: a lower setting would outlast it.
+    ofEach(
+      cluster.topics.filter((topic) =>
+        factorOf(topic) > 1 || nodesOf(cluster.brokers).length === 1
+      ),
+      async (topic) =>
+        topic.isInternal && cluster.brokers.length < 3 ? [] : tooFewSpare(
+          `topic ${topic.name}`,
+          factorOf(topic),
+          Number((await cluster.topicTexts(topic.name)).get(MIN_IN_SYNC) ?? 1),
+          commandOn("kq config set topic", topic.name),
+        ),
+    ),
   ofFile: ({ config, path }) =>
     tooFewSpare(
       "a new topic",
