@@ -185,7 +185,7 @@ async function requireSchemasTopic(
   if (denied.size === 0) return;
   throw new ExitError(
     ExitCode.FAILED,
-    `this user may not read ${SCHEMAS_TOPIC}, so pass --schema-registry URL`,
+    `this user may not read ${SCHEMAS_TOPIC}, so pass --schema-registry URL, and for kq's registry -X basic.auth.credentials.source=SASL_INHERIT`,
   );
 }
 

@@ -15,7 +15,7 @@ Deno.test("a user who cannot see _schemas has to choose the encoding of rows", (
     const { exitCode, stderr } = await load("");
     match(
       stderr,
-      /may not read _schemas.*--schema-registry URL; --encode none/,
+      /may not read _schemas.*--schema-registry URL.*SASL_INHERIT; --encode none/,
     );
     equal(exitCode, 1);
     equal(await cluster.kq("consume t --count"), "0\n");
