@@ -10,6 +10,7 @@ import {
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { confirmHarms, type HarmFlags } from "../../core/tools/cli/harm.ts";
 import { withAdminOf } from "../../core/tools/connection/connect.ts";
+import { commandRegistryUrls } from "../../core/tools/connection/registry_urls.ts";
 import type { RegistryFlags } from "../../core/tools/registry/registry_access.ts";
 
 const OPENING_BRACE = 0x7b;
@@ -76,10 +77,12 @@ export class PlainJsonCheck {
 
   async #exists(subject: string): Promise<boolean> {
     const context = this.#context, config = this.#config;
-    const url = this.#flags["schema-registry"] ||
-      context.process.env("KQ_SCHEMA_REGISTRY") ||
-      config.get("schema.registry.url");
-    if (!url && !await this.#mayReadSchemasTopic()) return false;
+    const urls = commandRegistryUrls(
+      context,
+      this.#flags["schema-registry"],
+      config,
+    );
+    if (urls === null && !await this.#mayReadSchemasTopic()) return false;
     const { findSchema } = await import("./_record_encoder.ts");
     return await findSchema(context, config, this.#flags, subject) !== null;
   }

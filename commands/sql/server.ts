@@ -40,7 +40,7 @@ import {
 import { functionFlags, hashFunctions, loadFunctions } from "./_functions.ts";
 import { WARN } from "../../core/platform/logging/logger.ts";
 import { withLog } from "../../core/tools/servers/server_monitoring.ts";
-import { registryUrls } from "../../core/tools/connection/registry_urls.ts";
+import { commandRegistryUrls } from "../../core/tools/connection/registry_urls.ts";
 
 const DEFAULT_PORT = 8088;
 
@@ -134,11 +134,7 @@ export default command({
       context,
       config,
       flags,
-      registryUrls(
-        flags["schema-registry"] ??
-          (context.process.env("KQ_SCHEMA_REGISTRY") || undefined),
-        config,
-      ),
+      commandRegistryUrls(context, flags["schema-registry"], config),
     );
     const warning = checkPort("SQL server", {
       ...address,

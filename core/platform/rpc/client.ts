@@ -647,11 +647,8 @@ export class KafkaConnection {
     // A close right after the TLS handshake may reach the first write, or arrive as a reset.
     const isRejected = this.#options.tls && this.#responseCount === 0 &&
       error instanceof HostError && error.kind === "reset";
-    this.#closedBecause = isRejected
-      ? this.#closedByBroker()
-      : error instanceof Error
-      ? error
-      : new Error(String(error));
+    const reason = error instanceof Error ? error : new Error(String(error));
+    this.#closedBecause = isRejected ? this.#closedByBroker() : reason;
     this.#cancelCheck();
     this.#idleTimer.stop();
     this.#cancelLoginTimer();

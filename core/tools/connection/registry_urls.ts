@@ -2,9 +2,22 @@
 
 import { parseHttpUrls } from "../../platform/base/http_urls.ts";
 import { parseJaasLine } from "../../platform/security/sasl/jaas.ts";
+import type { CommandContext } from "../cli/command.ts";
 import { UsageError } from "../cli/usage_error.ts";
 
 type Config = ReadonlyMap<string, string>;
+
+/** As `registryUrls`, with `--schema-registry` or else `KQ_SCHEMA_REGISTRY`. */
+export function commandRegistryUrls(
+  { process }: CommandContext,
+  flag: string | undefined,
+  config: Config,
+): URL[] | null {
+  return registryUrls(
+    flag ?? (process.env("KQ_SCHEMA_REGISTRY") || undefined),
+    config,
+  );
+}
 
 /**
  * @param given From the flag or the environment. It wins over `schema.registry.url`.

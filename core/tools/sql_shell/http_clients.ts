@@ -10,7 +10,7 @@ import { printable } from "../cli/formats/rows.ts";
 import { httpAsker } from "../connection/http_connections.ts";
 import { waitLimits } from "../connection/wait_reporter.ts";
 import { waitingForRegistry } from "./registry_outage.ts";
-import { registryUrls } from "../connection/registry_urls.ts";
+import { commandRegistryUrls } from "../connection/registry_urls.ts";
 
 export { registryFlags } from "../cli/args/registry_flags.ts";
 
@@ -32,10 +32,7 @@ export async function openRegistry(
     { defaultLevel?: string; busyLimitMs?: number } = {},
 ): Promise<Registry> {
   const { clock, changes } = context.host;
-  const urls = registryUrls(
-    flag ?? (context.process.env("KQ_SCHEMA_REGISTRY") || undefined),
-    topics.config,
-  );
+  const urls = commandRegistryUrls(context, flag, topics.config);
   if (urls === null) {
     return new TopicRegistry(
       topics,
