@@ -12,6 +12,7 @@ import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { run } from "../../core/tools/cli/run.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { waitForValue } from "../../core/testing/wait_until.ts";
 import { pack } from "./archive.ts";
 import { readDeclarations } from "./declarations/read.ts";
 import { offersOfLibrary } from "./library.ts";
@@ -67,8 +68,13 @@ async function recordInterfacesAndData(): Promise<void> {
     process,
     table: commands,
   });
-  const last = ["consume", "payments", "-s", "-1", "--until-end"];
-  while (!/never/.test((await runCommand(last, { env })).stdout));
+  const last =
+    "consume payments -s -1 --until-end --isolation-level read_uncommitted";
+  await waitForValue(
+    () => runCommand(last.split(" "), { env }),
+    ({ stdout }) => stdout.includes("never"),
+    "the last record of payments",
+  );
   await keep("killed", `${work}/first/broker`);
   process.endStdin();
   await producing;
