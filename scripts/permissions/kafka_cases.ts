@@ -33,7 +33,7 @@ export interface KafkaCase extends PermissionCase {
 
 const NEEDS_KQ: KafkaCase = {
   error:
-    /requires a kq broker|not a kq broker|only kq controllers|Apache Kafka,? or/,
+    /requires a kq broker|not a kq broker|only kq controllers|Apache Kafka,? or|(is|run) Apache Kafka/,
 };
 const KQ_ONLY_COMMANDS = [
   "broker history",
@@ -47,6 +47,7 @@ const KQ_ONLY_COMMANDS = [
   "compact status",
   "kraft status",
   "log purge",
+  "topic erase",
   "topic undelete",
   ...Object.keys(COMMAND_CASES).filter((name) => name.startsWith("fault ")),
 ];
@@ -135,7 +136,10 @@ export const KAFKA_CASES: Readonly<Record<string, KafkaCase>> = {
       "config set group @q share.auto.offset.reset=earliest share.isolation.level=read_committed",
     ],
     shows: '"n"',
-    onKafka3: { before: [], error: /share|4\.\d/i },
+    onKafka3: {
+      before: [],
+      error: /cannot coordinate share groups: it requires Kafka 4/,
+    },
   },
   "registry start": {
     args: "--listen 127.0.0.1:%port",

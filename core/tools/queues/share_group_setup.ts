@@ -10,6 +10,8 @@ import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import { settingOnBroker } from "../../client/admin/configs.ts";
 import { type ConfigEntry, ConfigSource } from "../../client/admin/types.ts";
 import { isRetriable } from "../../client/client_error.ts";
+import { findCoordinators } from "../../client/coordinator_calls.ts";
+import { shareGroupHeartbeatRequest } from "../../platform/wire/kafka/messages/share_group_heartbeat.ts";
 import { hasName } from "../inventory/read_errors.ts";
 
 const OFFSET_RESET = "share.auto.offset.reset";
@@ -55,6 +57,13 @@ export async function setUpShareGroup(
       COPIES_RECORD,
     ],
   });
+  if (error !== null) {
+    // A release without share groups rejects the request as malformed. This throws the real cause.
+    await findCoordinators(admin.cluster, [group], {
+      deadlineMs: admin.cluster.deadline(),
+      request: shareGroupHeartbeatRequest,
+    });
+  }
   const settings = new Map(entries.map((entry) => [entry.name, entry]));
   checkIsolationLevel(context, setup, settings);
   const isNewQueue = isNew && failedJobs !== undefined;
