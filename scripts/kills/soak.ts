@@ -180,19 +180,20 @@ async function run(): Promise<void> {
   const startMs = performance.now();
   const settledTime = new Date(Date.now() + SETTLE_MS);
   const restartSeconds = flags["restart-seconds"];
+  // A clean stop deletes the journal, and a later write creates the next.
+  let withoutJournal = cluster.nodes.nodes;
   for (let second = 1; second <= flags.minutes * 60; second++) {
     await pause(Math.max(0, startMs + second * 1000 - performance.now()));
+    withoutJournal = withoutJournal.filter(({ dataDirectory }) =>
+      !existsSync(`${dataDirectory}/.kq-journal.a`)
+    );
     if (second % 60 === 0) await takeSample();
     if (restartSeconds > 0 && second % restartSeconds === 0) {
       await restart(second / restartSeconds);
     }
   }
   if (restartSeconds === 0) problems.push(...warningsSince(settledTime));
-  for (const { id, dataDirectory } of cluster.nodes.nodes) {
-    if (!existsSync(`${dataDirectory}/.kq-journal.a`)) {
-      problems.push(`node ${id} has no journal`);
-    }
-  }
+  problems.push(...withoutJournal.map(({ id }) => `node ${id} had no journal`));
   await writers.stop();
   problems.push(...await untilNone(() => traffic.problems(), DRAIN_MAX_MS));
   await readers.stop();
