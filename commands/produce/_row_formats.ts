@@ -12,6 +12,11 @@ export function isRowFormat(input: string): input is RowFormat {
   return ROW_FORMATS.includes(input as RowFormat);
 }
 
+/** The format that a file's name promises, if its lines are not its rows. */
+export function tableFormatOf(path: string): string | undefined {
+  return /\.(csv|tsv|parquet)(\.gz)?$/.exec(path.toLowerCase())?.[1];
+}
+
 /** An empty cell has no value, except that for `required text` it is `""`. */
 export type CellKind =
   | "text"

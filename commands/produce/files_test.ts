@@ -1,6 +1,6 @@
 // Loading CSV, JSON and Parquet files, as people save them. A bad file sends nothing.
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import {
   concatBytes,
@@ -168,6 +168,16 @@ Deno.test("each format gives the same records, however it was saved", () =>
         }
       }
     }
+  }));
+
+Deno.test("a table that is sent as lines gets the name of its format", () =>
+  withLoader(async ({ kq, save }) => {
+    const notesOf = async (name: string, ...flags: string[]) =>
+      (await kq(["produce", "t", save(name, "a,b\n1,2\n"), ...flags])).stderr;
+    match(await notesOf("Orders.CSV"), /Orders.CSV .*; -i csv loads its rows/);
+    doesNotMatch(await notesOf("orders.csv", "-i", "csv"), /loads its rows/);
+    doesNotMatch(await notesOf("orders.csv", "-k", ","), /loads its rows/);
+    doesNotMatch(await notesOf("orders.txt"), /loads its rows/);
   }));
 
 Deno.test("names, text and digits stay as they are", () =>

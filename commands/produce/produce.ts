@@ -18,7 +18,7 @@ import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { setDeliveryTimeout } from "../../core/tools/connection/delivery_timeout.ts";
 import { Committing } from "./_transactions.ts";
 import { RecordSources } from "./_record_source.ts";
-import { isRowFormat, ROW_FORMATS } from "./_row_formats.ts";
+import { isRowFormat, ROW_FORMATS, tableFormatOf } from "./_row_formats.ts";
 import {
   delimiterFlags,
   delimiterOf,
@@ -41,7 +41,10 @@ import { ExpiryCheck } from "./_expiry.ts";
 import { PlainJsonCheck } from "./_plain_json.ts";
 import { TombstoneCheck } from "./_tombstones.ts";
 import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
-import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
+import {
+  givenFlags,
+  warnIgnored,
+} from "../../core/tools/cli/args/ignored_flags.ts";
 import { KEY_PARTITIONERS } from "../../core/client/producer/key_partitioners.ts";
 import { readProducerSettings } from "../../core/client/producer/producer_settings.ts";
 
@@ -285,6 +288,17 @@ export default command({
     }
     if (flags.key !== undefined && flags["key-field"] !== undefined) {
       throw new UsageError("--key and --key-field are mutually exclusive");
+    }
+    const table = files.find(tableFormatOf);
+    if (
+      table !== undefined && flags.input === "text" &&
+      givenFlags(flags, ["format", "key-separator", "exact"]).length === 0
+    ) {
+      context.note(
+        `note: each line of ${table} becomes a value as it is; -i ${
+          tableFormatOf(table)
+        } loads its rows`,
+      );
     }
     const isSingleTombstone = flags.tombstone && flags.key !== undefined &&
       files.length === 0;
