@@ -535,6 +535,7 @@ export class Cluster {
       const response = connection.send(api, made, {
         versionMax: options.versionMax,
         timeoutMs: Math.max(Math.min(timeoutMs, leftMs), 1),
+        isRestOfTimeout: leftMs < timeoutMs,
       });
       if (isOpen) options.attempts?.watch(api.name, made, response);
       this.#unexpected.watch(api.name, connection.address, made, response);

@@ -149,6 +149,22 @@ Deno.test("Cluster.callAny() keeps the earlier cause only if its last handshake 
   }
 });
 
+Deno.test("a request that gets only the rest of a timeout says so", async () => {
+  const sim = simHost(1);
+  const fake = new FakeCluster(sim, 1);
+  await sim.run(async () => {
+    await fake.start();
+    const cluster = clusterOf(sim, fake.bootstrap);
+    await cluster.refreshNodes(cluster.deadline());
+    fake.broker(1).script(apiKeys.Metadata, "silence");
+    await rejects(cluster.refreshNodes(cluster.deadline(300)), {
+      message: /Metadata within 300 ms, the rest of the timeout/,
+    });
+    cluster.close();
+  });
+  fake.stop();
+});
+
 Deno.test("Cluster reuses the bootstrap connection for the broker it belongs to", async () => {
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 1);

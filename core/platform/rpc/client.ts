@@ -95,6 +95,8 @@ export const INTER_BROKER_KEEP_ALIVE: Pick<
 
 export interface SendOptions {
   readonly timeoutMs?: number;
+  /** Whether `timeoutMs` is what earlier requests have left of a longer timeout. The error says so. */
+  readonly isRestOfTimeout?: boolean;
   /** The highest version to use, where a higher one would mean something else. */
   readonly versionMax?: number;
 }
@@ -107,6 +109,7 @@ interface Pending {
   readonly resolve: (response: unknown) => void;
   readonly reject: (error: Error) => void;
   readonly timeoutMs: number;
+  readonly isRestOfTimeout?: boolean;
   readonly deadlineMs: number;
   /** How many requests without a response were sent before it. */
   readonly oneWayCount: number;
@@ -332,7 +335,8 @@ export class KafkaConnection {
     api: Exchange<Q, R>,
     version: number,
     request: InferInput<Q>,
-    { timeoutMs = this.#options.requestTimeoutMs }: SendOptions,
+    { timeoutMs = this.#options.requestTimeoutMs, isRestOfTimeout }:
+      SendOptions,
   ): Promise<Infer<R>> {
     return new Promise<Infer<R>>((resolve, reject) => {
       if (this.#closedBecause !== null) return reject(this.#lost(api));
@@ -349,6 +353,7 @@ export class KafkaConnection {
         resolve: done as (response: unknown) => void,
         reject,
         timeoutMs,
+        isRestOfTimeout,
         deadlineMs: this.#host.clock.monotonicMs() + timeoutMs,
         oneWayCount: this.#oneWayCount,
       });
@@ -636,7 +641,7 @@ export class KafkaConnection {
         "REQUEST_TIMED_OUT",
         `${this.address} did not answer ${nameOf(pending)} within ${
           Math.round(pending.timeoutMs)
-        } ms`,
+        } ms${pending.isRestOfTimeout ? ", the rest of the timeout" : ""}`,
       ),
     );
   }
