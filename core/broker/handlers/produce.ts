@@ -379,6 +379,7 @@ interface AppendOptions extends Checks, AppendSource {
   readonly produceVersion: number;
   readonly needsAll: boolean;
   readonly isLeaderAck: boolean;
+  readonly isFromClient: boolean;
   readonly onNewProducer: (producerId: number) => void;
   /** Transactional records must belong to an open transaction. */
   readonly verification: null;
@@ -406,6 +407,7 @@ function appendOptions(
     produceVersion: context.apiVersion,
     needsAll: acks === ACKS_ALL,
     isLeaderAck: acks === 1,
+    isFromClient: !context.isFromBroker,
     onNewProducer: (producerId) => {
       producerIds.noteUsed(producerId);
       context.connection.noteNewProducer?.();

@@ -11,8 +11,8 @@ import {
 } from "../../testing/fixtures/replicated_topic.ts";
 import { clusterHealth } from "../../tools/health/cluster_health.ts";
 
-/** Writes during a change, without waiting for responses. @returns The acknowledged values that the leader lacks. */
-async function lostDuring(
+/** Writes during a change, without waiting for responses. @returns The acknowledged values. */
+async function acknowledgedDuring(
   topic: ReplicatedTopic,
   acks: number,
   change: () => Promise<void>,
@@ -41,6 +41,16 @@ async function lostDuring(
   await writing;
   await topic.wait(1000);
   ok(acknowledged.length > 10);
+  return acknowledged;
+}
+
+/** The acknowledged values that the leader lacks. */
+async function lostDuring(
+  topic: ReplicatedTopic,
+  acks: number,
+  change: () => Promise<void>,
+): Promise<string[]> {
+  const acknowledged = await acknowledgedDuring(topic, acks, change);
   const held = new Set(topic.values(topic.state.leader));
   return acknowledged.filter((value) => !held.has(value));
 }
@@ -97,6 +107,20 @@ for (const [name, change] of Object.entries(CHANGES)) {
       {},
       (topic) => expectNoLoss(topic, 1, () => change(topic)),
     ));
+
+  // A producer repeats a failed write, so a stored one would become a duplicate.
+  Deno.test(`${name} stores only the acknowledged writes of a producer without idempotence`, () =>
+    withReplicatedTopic({}, async (topic) => {
+      const acknowledged = await acknowledgedDuring(
+        topic,
+        -1,
+        () => change(topic),
+      );
+      deepEqual(
+        new Set(topic.values(topic.state.leader)),
+        new Set(acknowledged),
+      );
+    }));
 }
 
 /** Stops all nodes, up to `gapMs` apart, and starts the last one last. */
@@ -174,8 +198,11 @@ Deno.test("a leader accepts acks=1 again if the announced change does not come",
       leaderEpoch,
     }]);
     equal(await topic.write("k", "a", 1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    equal(await topic.write("k", "b", -1), 0);
+    equal(await topic.write("k", "b", -1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    const idempotent = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
+    equal(await topic.write("k", "b", -1, idempotent), 0);
     await topic.wait(5000);
+    equal(await topic.write("k", "b", -1), 0);
     equal(await topic.write("k", "c", 1), 0);
   }));
 

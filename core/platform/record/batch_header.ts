@@ -200,6 +200,12 @@ export function batchProducerId(bytes: Uint8Array, position = 0): number {
   return readInt64(bytes, position + PRODUCER_ID_POSITION);
 }
 
+/** Whether bytes that may be invalid start with a batch of an idempotent producer. */
+export function hasProducerId(bytes: Uint8Array): boolean {
+  return bytes.length >= BATCH_HEADER_BYTES && batchMagic(bytes) === 2 &&
+    batchProducerId(bytes) !== NO_PRODUCER_ID;
+}
+
 export function batchProducerEpoch(bytes: Uint8Array, position = 0): number {
   return readInt16(bytes, position + PRODUCER_EPOCH_POSITION);
 }

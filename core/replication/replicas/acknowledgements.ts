@@ -29,7 +29,7 @@ export class Acknowledgements {
     return Math.max(highWatermark, this.#acknowledgedEnd);
   }
 
-  /** The end of this leadership's last append with acks=1, whose response may be pending; -1 for none. */
+  /** The end of this leadership's last append with acks=1 or without idempotence, whose response may be pending; -1 for none. */
   get acceptedEndOffset(): number {
     return Math.min(this.#acceptedEnd, this.#replica.log?.logEndOffset ?? -1);
   }
@@ -53,7 +53,7 @@ export class Acknowledgements {
     this.#acceptedEnd = -1;
   }
 
-  /** An append with acks=1 has its offsets. */
+  /** An append that a handover must wait for has its offsets. */
   accepted(endOffset: number): void {
     this.#acceptedEnd = Math.max(this.#acceptedEnd, endOffset);
   }

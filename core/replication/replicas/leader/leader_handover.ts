@@ -1,6 +1,6 @@
-// The leader's side of a planned leader change: it rejects writes with acks=1, and waits until
-// the ISR has those that it accepted. Writes with acks=all continue, because any successor
-// has them before they are acknowledged.
+// The leader's side of a planned leader change: it rejects writes with acks=1 or without idempotence,
+// and waits until the ISR has those that it accepted. Idempotent writes continue, because any
+// successor has them before they are acknowledged, and recognizes a repeat.
 
 import { type Logger, WARN } from "../../../platform/logging/logger.ts";
 import { type Clock, sleep } from "../../../platform/host/host.ts";
@@ -35,7 +35,7 @@ export class LeaderHandover {
     this.#logger = logger;
   }
 
-  /** Whether a partition must reject writes with acks=1. */
+  /** Whether a partition must reject writes with acks=1 or without idempotence. */
   isInProgress(partition: Partition): boolean {
     if (this.#isStopping) return true;
     const pause = this.#pauses.get(partition);
@@ -78,7 +78,7 @@ export class LeaderHandover {
     for (const { topic, partition } of partitions) {
       this.#logger(
         `The ISR of ${topic}-${partition} has not caught up within ${CATCH_UP_MAX_MS} ms; ` +
-          "its next leader may lack records that were written with acks=1",
+          "its next leader may lack records that were written with acks=1, and producers without idempotence may write duplicates",
         WARN,
       );
     }

@@ -13,6 +13,7 @@ import type { TransactionEnd } from "../../../log/producers/check_producer.ts";
 import type { AppendOrigin } from "../../../log/producers/producer_state.ts";
 import type { VerificationGuard } from "../../../log/producers/verifications.ts";
 import { assert } from "../../../platform/base/assert.ts";
+import { hasProducerId } from "../../../platform/record/batch_header.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { FollowerFetch } from "../leader/follower_progress.ts";
 import { LeaderState } from "../leader/leader_state.ts";
@@ -29,6 +30,8 @@ export interface LeaderAppendOptions {
   readonly needsAll: boolean;
   /** The producer is acknowledged by the leader only (acks=1). */
   readonly isLeaderAck?: boolean;
+  /** The producer is no broker, and repeats a write whose outcome it does not know. */
+  readonly isFromClient?: boolean;
   /** A client if omitted; `replica` for batches that keep their offsets. */
   readonly origin?: AppendOrigin;
   readonly onNewProducer?: (producerId: number) => void;
@@ -132,9 +135,16 @@ export class Leader<P extends LedPartition> {
   append(bytes: Uint8Array, options: LeaderAppendOptions): Appended {
     const { origin = "client", isLeaderAck = false } = options;
     if (options.needsAll) this.#checkReplicas();
+    // A leader change in mid-write would lose the one, and make the producer duplicate the other.
+    const isFragile = this.#hasFollowers && (isLeaderAck ||
+      options.needsAll && options.isFromClient === true &&
+        !hasProducerId(bytes));
+    if (isFragile && this.#context.isHandingOver(this.#partition)) {
+      throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
+    }
     if (isLeaderAck) this.#checkStillLeader();
     this.#growing();
-    return this.#appended(
+    const appended = this.#appended(
       this.log.append(bytes, {
         leaderEpoch: this.#leaderEpoch,
         nowMs: options.nowMs,
@@ -150,6 +160,8 @@ export class Leader<P extends LedPartition> {
       }),
       options.needsAll ? "all" : isLeaderAck ? "leader" : "none",
     );
+    if (isFragile) this.#partition.acks.accepted(appended.endOffset);
+    return appended;
   }
 
   appendMarker(end: TransactionEnd, nowMs: number): Appended {
@@ -186,14 +198,11 @@ export class Leader<P extends LedPartition> {
     return Math.min(minIsrInForce(this.log.config, leadership), count);
   }
 
-  /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER during a handover, or if a pause or a stalled disk may have cost the leadership. */
+  /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER if a pause or a stalled disk may have cost the leadership. */
   #checkStillLeader(): void {
     if (!this.#hasFollowers) return;
-    const { isHandingOver, wasPaused } = this.#context;
+    const { wasPaused } = this.#context;
     const partition = this.#partition;
-    if (isHandingOver(partition)) {
-      throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
-    }
     const isInDoubt = (wasPaused() || partition.disk.hasStalledInThisEpoch) &&
       partition.leadership.isr.some((id) =>
         id !== this.#brokerId && !this.#isFollowing(id)
@@ -213,7 +222,6 @@ export class Leader<P extends LedPartition> {
   /** Makes appended records visible to readers as soon as allowed. */
   #appended(result: AppendResult, acks: Acks): Appended {
     const endOffset = result.lastOffset + 1;
-    if (acks === "leader") this.#partition.acks.accepted(endOffset);
     if (this.#hasFollowers) {
       const { written } = this.log;
       if (written === null) this.#wakeFollowers();
@@ -379,7 +387,7 @@ export class Leader<P extends LedPartition> {
     );
   }
 
-  /** Whether a member of the ISR lacks records that were accepted with acks=1. */
+  /** Whether a member of the ISR lacks records that were accepted with acks=1 or without idempotence. */
   get hasUnreplicatedAcks(): boolean {
     const endOffset = this.#partition.acks.acceptedEndOffset;
     const { isr, followers } = this.#state;
