@@ -157,6 +157,19 @@ Deno.test("a group rewound at the source is rewound at the target, unless it con
     ], [["v1"], ["v5"]]);
   }));
 
+Deno.test("a group's offset that was overwritten with an older one is repaired within a minute", () =>
+  withSites({}, async (world) => {
+    const { a, b } = world;
+    await a.write("t", values("v", 6));
+    await a.read("t", "--group g -n 4");
+    world.start();
+    await world.caughtUp();
+    await world.sleep(2000);
+    await b.kq("offset reset g --topic t --to-offset 1 --execute");
+    await world.sleep(62_000);
+    deepEqual(await b.read("t", "--group g -n 1"), ["v4"]);
+  }));
+
 const GUARDED = {
   "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
   "allow.everyone.if.no.acl.found": "true",

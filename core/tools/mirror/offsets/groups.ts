@@ -1,6 +1,6 @@
 // Group offsets: read from one cluster and committed for the same groups on the other.
 
-import { HOUR_MS } from "../../../platform/base/units.ts";
+import { HOUR_MS, MINUTE_MS } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { alterGroupOffsets } from "../../../client/admin/group_offsets.ts";
 import { alterShareGroupOffsets } from "../../../client/admin/share_offsets.ts";
@@ -148,6 +148,8 @@ export async function commitOffsets(
 interface Change extends Checkpoint {
   readonly isShare?: boolean;
   readonly sourceTopic: string;
+  /** This process has synced the same offset within the last hour. */
+  readonly isCurrent: boolean;
   readonly done: () => void;
 }
 
@@ -159,6 +161,8 @@ interface Synced extends Checkpoint {
 export class GroupFollower {
   readonly #clients: FlowClients;
   readonly #synced = new WeakMap<MirroredPartition, Map<string, Synced>>();
+  /** When the current offsets were last compared with the target's. */
+  #comparedMs = -Infinity;
 
   constructor(clients: FlowClients) {
     this.#clients = clients;
@@ -169,9 +173,16 @@ export class GroupFollower {
     topics: ReadonlyMap<string, readonly MirroredPartition[]>,
     storeOf: (topic: string) => StateStore | undefined,
   ): Promise<void> {
-    const { target } = this.#clients;
+    const { target, host } = this.#clients;
     return this.#follow(topics, async (all, isDeleted) => {
-      const changes = await supportedBy(target, all);
+      // Commits are not fenced, so a paused process may have overwritten an offset with an older one.
+      const nowMs = host.clock.monotonicMs();
+      const comparesAll = nowMs - this.#comparedMs >= MINUTE_MS;
+      if (comparesAll) this.#comparedMs = nowMs;
+      const changes = await supportedBy(
+        target,
+        all.filter(({ isCurrent }) => comparesAll || !isCurrent),
+      );
       const { offsets, failed } = await offsetsOf(
         target,
         new Map(
@@ -188,6 +199,7 @@ export class GroupFollower {
         const { sourceTopic: topic, upstream, downstream } = change;
         const store = storeOf(topic);
         const offset = present.get(groupKey(change)) ?? -1;
+        if (change.isCurrent) return offset >= 0 && offset < downstream;
         // Setting a share group's start offset discards its acknowledgements after that offset.
         if (change.isShare && offset === downstream) return false;
         return offset <= downstream ||
@@ -227,7 +239,8 @@ export class GroupFollower {
       name: names.checkpoints,
       replicas: config["checkpoints.topic.replication.factor"],
     };
-    return this.#follow(topics, async (changes) => {
+    return this.#follow(topics, async (all) => {
+      const changes = all.filter(({ isCurrent }) => !isCurrent);
       await emit(
         target,
         topic,
@@ -280,7 +293,6 @@ export class GroupFollower {
     const isCurrent = former?.upstream === upstream &&
       former.downstream === downstream &&
       former.metadata === metadata && atMs - former.atMs < HOUR_MS;
-    if (isCurrent) return null;
     const point = {
       group,
       topic: partition.mapping.copy,
@@ -293,7 +305,8 @@ export class GroupFollower {
       ...point,
       isShare,
       sourceTopic: partition.topic,
-      done: () => synced.set(group, { ...point, atMs }),
+      isCurrent,
+      done: () => isCurrent || synced.set(group, { ...point, atMs }),
     };
   }
 }
