@@ -157,17 +157,28 @@ Deno.test("a group rewound at the source is rewound at the target, unless it con
     ], [["v1"], ["v5"]]);
   }));
 
-Deno.test("a group's offset that was overwritten with an older one is repaired within a minute", () =>
+Deno.test("offsets that were set back on the target stay until a process joins, which may have done that", () =>
   withSites({}, async (world) => {
     const { a, b } = world;
-    await a.write("t", values("v", 6));
-    await a.read("t", "--group g -n 4");
+    // The first process keeps some of these topics.
+    const topics = values("t", 8);
+    for (const topic of topics) {
+      await a.write(topic, values("v", 6));
+      await a.kq(`offset seek g ${topic} 4 --execute`);
+    }
     world.start();
     await world.caughtUp();
-    await world.sleep(2000);
-    await b.kq("offset reset g --topic t --to-offset 1 --execute");
-    await world.sleep(62_000);
-    deepEqual(await b.read("t", "--group g -n 1"), ["v4"]);
+    await world.sleep(10_000);
+    const offsets = async () =>
+      new Set(
+        (await b.kq("offset export g")).map((line) => line.split(",")[2]),
+      );
+    await b.kq("offset reset g --all-topics --to-offset 1 --execute");
+    await world.sleep(70_000);
+    deepEqual(await offsets(), new Set(["1"]));
+    world.start();
+    await world.sleep(20_000);
+    deepEqual(await offsets(), new Set(["4"]));
   }));
 
 const GUARDED = {

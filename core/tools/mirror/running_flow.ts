@@ -263,6 +263,7 @@ export class RunningFlow {
         offsets.commit(
           this.#topics,
           (topic) => this.#shards.get(shardOf(topic))?.store,
+          new Set(this.#members.map(({ id }) => id)),
         ),
     );
     this.#task(

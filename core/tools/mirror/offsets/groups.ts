@@ -1,6 +1,6 @@
 // Group offsets: read from one cluster and committed for the same groups on the other.
 
-import { HOUR_MS, MINUTE_MS } from "../../../platform/base/units.ts";
+import { HOUR_MS } from "../../../platform/base/units.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { alterGroupOffsets } from "../../../client/admin/group_offsets.ts";
 import { alterShareGroupOffsets } from "../../../client/admin/share_offsets.ts";
@@ -161,8 +161,8 @@ interface Synced extends Checkpoint {
 export class GroupFollower {
   readonly #clients: FlowClients;
   readonly #synced = new WeakMap<MirroredPartition, Map<string, Synced>>();
-  /** When the current offsets were last compared with the target's. */
-  #comparedMs = -Infinity;
+  /** The flow's members at the last successful `commit`. */
+  #memberIds: ReadonlySet<string> = new Set();
 
   constructor(clients: FlowClients) {
     this.#clients = clients;
@@ -172,13 +172,12 @@ export class GroupFollower {
   commit(
     topics: ReadonlyMap<string, readonly MirroredPartition[]>,
     storeOf: (topic: string) => StateStore | undefined,
+    memberIds: ReadonlySet<string>,
   ): Promise<void> {
-    const { target, host } = this.#clients;
+    const { target } = this.#clients;
     return this.#follow(topics, async (all, isDeleted) => {
-      // Commits are not fenced, so a paused process may have overwritten an offset with an older one.
-      const nowMs = host.clock.monotonicMs();
-      const comparesAll = nowMs - this.#comparedMs >= MINUTE_MS;
-      if (comparesAll) this.#comparedMs = nowMs;
+      // Commits are not fenced, so a process that joins again after a pause may just have committed old offsets.
+      const comparesAll = !memberIds.isSubsetOf(this.#memberIds);
       const changes = await supportedBy(
         target,
         all.filter(({ isCurrent }) => comparesAll || !isCurrent),
@@ -228,6 +227,7 @@ export class GroupFollower {
       );
       for (const { group, done } of known) if (!active.has(group)) done();
       throwFirst(failed);
+      this.#memberIds = memberIds;
     });
   }
 
