@@ -189,7 +189,7 @@ Deno.test("a leader whose followers cannot catch up stops after a bound, and kee
     ok(topic.strayFiles.length > 0);
   }));
 
-Deno.test("a leader accepts acks=1 again if the announced change does not come", () =>
+Deno.test("a leader accepts all writes again if the announced change does not come", () =>
   withReplicatedTopic({}, async (topic) => {
     const { leaderEpoch } = topic.state;
     await topic.world.broker(1).handover.prepare([{

@@ -14,6 +14,7 @@ export class Acknowledgements {
   /** The end of the last append that was acknowledged with acks=1; -1 if none counts. */
   #acknowledgedEnd = -1;
   #acceptedEnd = -1;
+  #plainEnd = -1;
   /** An earlier run of this broker may have acknowledged any record below. */
   #inheritedEnd = 0;
   /** The log end offset at `restore`; -1 after a truncation. */
@@ -29,9 +30,16 @@ export class Acknowledgements {
     return Math.max(highWatermark, this.#acknowledgedEnd);
   }
 
-  /** The end of this leadership's last append with acks=1 or without idempotence, whose response may be pending; -1 for none. */
+  /** The end of this leadership's last append with acks=1, whose response may be pending; -1 for none. */
   get acceptedEndOffset(): number {
     return Math.min(this.#acceptedEnd, this.#replica.log?.logEndOffset ?? -1);
+  }
+
+  /** Whether an append with acks=all but no producer id still waits for the high watermark. */
+  get hasPendingPlainWrites(): boolean {
+    const { log } = this.#replica;
+    return log !== null &&
+      log.highWatermark < Math.min(this.#plainEnd, log.logEndOffset);
   }
 
   /** Whether `endOffset` also covers what earlier runs of this broker acknowledged. */
@@ -50,12 +58,17 @@ export class Acknowledgements {
   }
 
   leadershipStarted(): void {
-    this.#acceptedEnd = -1;
+    this.#acceptedEnd = this.#plainEnd = -1;
   }
 
-  /** An append that a handover must wait for has its offsets. */
+  /** An append with acks=1 has its offsets. */
   accepted(endOffset: number): void {
     this.#acceptedEnd = Math.max(this.#acceptedEnd, endOffset);
+  }
+
+  /** An append with acks=all but no producer id has its offsets. */
+  acceptedPlain(endOffset: number): void {
+    this.#plainEnd = endOffset;
   }
 
   /** An append with acks=1 is durable enough for its response. */

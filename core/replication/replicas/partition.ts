@@ -396,7 +396,7 @@ export class Partition {
     this.deleters.wake();
   }
 
-  /** Whether this leader has accepted records with acks=1 or without idempotence that a member of the ISR lacks. */
+  /** Whether this leader has accepted records with acks=1 that a member of the ISR lacks. */
   get hasUnreplicatedAcks(): boolean {
     return this.#leader?.hasUnreplicatedAcks ?? false;
   }

@@ -1,6 +1,7 @@
-// The leader's side of a planned leader change: it rejects writes with acks=1 or without idempotence,
-// and waits until the ISR has those that it accepted. Idempotent writes continue, because any
-// successor has them before they are acknowledged, and recognizes a repeat.
+// The leader's side of a planned leader change: it rejects writes with acks=1, and waits until
+// the ISR has those that it accepted. It does the same for plain writes, which have acks=all but no
+// producer id, because their retry would be a duplicate. Idempotent writes continue, because any
+// successor has them before they are acknowledged.
 
 import { type Logger, WARN } from "../../../platform/logging/logger.ts";
 import { type Clock, sleep } from "../../../platform/host/host.ts";
@@ -13,6 +14,8 @@ import type { Partitions } from "../partitions.ts";
 
 /** How long a leader waits for its followers. */
 export const CATCH_UP_MAX_MS = 5000;
+/** Plain writes risk no loss, so a hanging follower delays the change only briefly. */
+export const PLAIN_WRITES_MAX_MS = 1000;
 /** If no new leader is announced for this long afterwards, the controller has given up. */
 const RESUME_AFTER_MS = HANDOVER_VALID_MS + 3000;
 const POLL_MS = 2;
@@ -35,7 +38,7 @@ export class LeaderHandover {
     this.#logger = logger;
   }
 
-  /** Whether a partition must reject writes with acks=1 or without idempotence. */
+  /** Whether a partition must reject writes with acks=1, and plain writes. */
   isInProgress(partition: Partition): boolean {
     if (this.#isStopping) return true;
     const pause = this.#pauses.get(partition);
@@ -68,17 +71,21 @@ export class LeaderHandover {
   }
 
   async #awaitFollowers(partitions: readonly Partition[]): Promise<void> {
-    const untilMs = this.#clock.monotonicMs() + CATCH_UP_MAX_MS;
+    const startMs = this.#clock.monotonicMs();
     for (;;) {
-      partitions = partitions.filter((each) => each.hasUnreplicatedAcks);
+      const waitedMs = this.#clock.monotonicMs() - startMs;
+      partitions = partitions.filter((each) =>
+        each.hasUnreplicatedAcks ||
+        waitedMs < PLAIN_WRITES_MAX_MS && each.acks.hasPendingPlainWrites
+      );
       if (partitions.length === 0) return;
-      if (this.#clock.monotonicMs() >= untilMs) break;
+      if (waitedMs >= CATCH_UP_MAX_MS) break;
       await sleep(this.#clock, POLL_MS);
     }
     for (const { topic, partition } of partitions) {
       this.#logger(
         `The ISR of ${topic}-${partition} has not caught up within ${CATCH_UP_MAX_MS} ms; ` +
-          "its next leader may lack records that were written with acks=1, and producers without idempotence may write duplicates",
+          "its next leader may lack records that were written with acks=1",
         WARN,
       );
     }

@@ -4,7 +4,11 @@ import { simHost } from "../../../testing/sim/host.ts";
 import { HANDOVER_VALID_MS } from "../../controller/election/handovers.ts";
 import type { Partition } from "../partition.ts";
 import type { Partitions } from "../partitions.ts";
-import { CATCH_UP_MAX_MS, LeaderHandover } from "./leader_handover.ts";
+import {
+  CATCH_UP_MAX_MS,
+  LeaderHandover,
+  PLAIN_WRITES_MAX_MS,
+} from "./leader_handover.ts";
 
 /** The partition is in leader epoch 5 when the handover is announced. */
 const CASES: Record<
@@ -14,6 +18,7 @@ const CASES: Record<
     later?: number;
     afterMs?: number;
     isLagging?: boolean;
+    hasPlainWrites?: boolean;
     rejects: boolean;
   }
 > = {
@@ -34,12 +39,13 @@ const CASES: Record<
     rejects: false,
   },
   "whose followers lag": { isLagging: true, rejects: true },
+  "whose plain writes stay pending": { hasPlainWrites: true, rejects: true },
 };
 
 for (const [name, each] of Object.entries(CASES)) {
   const { announced = 5, later = 5, afterMs = 0, isLagging = false, rejects } =
     each;
-  Deno.test(`a handover ${name} ${rejects ? "rejects" : "accepts"} acks=1`, () => {
+  Deno.test(`a handover ${name} ${rejects ? "rejects" : "accepts"} acks=1 and plain writes`, () => {
     const sim = simHost(1);
     return sim.run(async () => {
       const { clock } = sim.host;
@@ -47,6 +53,7 @@ for (const [name, each] of Object.entries(CASES)) {
       const partition = {
         leadership,
         hasUnreplicatedAcks: isLagging,
+        acks: { hasPendingPlainWrites: each.hasPlainWrites ?? false },
       } as Partition;
       const warnings: string[] = [];
       const handover = new LeaderHandover(
@@ -61,6 +68,10 @@ for (const [name, each] of Object.entries(CASES)) {
         leaderEpoch: announced,
       }]);
       equal(clock.monotonicMs() - startMs >= CATCH_UP_MAX_MS, isLagging);
+      equal(
+        clock.monotonicMs() - startMs >= PLAIN_WRITES_MAX_MS,
+        isLagging || each.hasPlainWrites === true,
+      );
       equal(warnings.length, Number(isLagging));
       leadership.leaderEpoch = later;
       await sleep(clock, afterMs);

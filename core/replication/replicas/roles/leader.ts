@@ -135,11 +135,13 @@ export class Leader<P extends LedPartition> {
   append(bytes: Uint8Array, options: LeaderAppendOptions): Appended {
     const { origin = "client", isLeaderAck = false } = options;
     if (options.needsAll) this.#checkReplicas();
-    // A leader change in mid-write would lose the one, and make the producer duplicate the other.
-    const isFragile = this.#hasFollowers && (isLeaderAck ||
-      options.needsAll && options.isFromClient === true &&
-        !hasProducerId(bytes));
-    if (isFragile && this.#context.isHandingOver(this.#partition)) {
+    const isPlain = this.#hasFollowers && options.needsAll &&
+      options.isFromClient === true && !hasProducerId(bytes);
+    // A new leader could lack a write with acks=1, and would not recognize the retry of a plain one.
+    if (
+      (isPlain || isLeaderAck && this.#hasFollowers) &&
+      this.#context.isHandingOver(this.#partition)
+    ) {
       throw KafkaError.withoutStack("NOT_LEADER_OR_FOLLOWER");
     }
     if (isLeaderAck) this.#checkStillLeader();
@@ -160,7 +162,7 @@ export class Leader<P extends LedPartition> {
       }),
       options.needsAll ? "all" : isLeaderAck ? "leader" : "none",
     );
-    if (isFragile) this.#partition.acks.accepted(appended.endOffset);
+    if (isPlain) this.#partition.acks.acceptedPlain(appended.endOffset);
     return appended;
   }
 
@@ -222,6 +224,7 @@ export class Leader<P extends LedPartition> {
   /** Makes appended records visible to readers as soon as allowed. */
   #appended(result: AppendResult, acks: Acks): Appended {
     const endOffset = result.lastOffset + 1;
+    if (acks === "leader") this.#partition.acks.accepted(endOffset);
     if (this.#hasFollowers) {
       const { written } = this.log;
       if (written === null) this.#wakeFollowers();
@@ -387,7 +390,7 @@ export class Leader<P extends LedPartition> {
     );
   }
 
-  /** Whether a member of the ISR lacks records that were accepted with acks=1 or without idempotence. */
+  /** Whether a member of the ISR lacks records that were accepted with acks=1. */
   get hasUnreplicatedAcks(): boolean {
     const endOffset = this.#partition.acks.acceptedEndOffset;
     const { isr, followers } = this.#state;
