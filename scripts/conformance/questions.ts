@@ -15,7 +15,7 @@ import { UnavailableError } from "../harness/unavailable.ts";
 
 /** What such a user cannot do on Kafka, and the reason that the command must give. */
 const REJECTED: readonly (readonly [command: RegExp, reason: RegExp])[] = [
-  [/^kq compact /, /does not|cannot/],
+  [/^kq topic erase /, /it requires a kq broker/],
   [
     /^kq (topic alter .* --replication-factor|reassign status|broker remove)/,
     /this user is not authorized/,
