@@ -152,9 +152,9 @@ export class WaitingSends {
     const nowMs = this.#clock.monotonicMs();
     const { blockMaxMs, errorOf } = this.#options;
     const keep = (waiting: Waiting) => {
-      const waitedMs = nowMs - waiting.sinceMs;
-      if (waitedMs < blockMaxMs) return true;
-      this.#end(waiting, errorOf(waiting.draft, waitedMs));
+      // The same sum as the timer's: a difference may round below the limit when the timer is due.
+      if (nowMs < waiting.sinceMs + blockMaxMs) return true;
+      this.#end(waiting, errorOf(waiting.draft, nowMs - waiting.sinceMs));
       return false;
     };
     this.#forMemory = this.#forMemory.filter(keep);
