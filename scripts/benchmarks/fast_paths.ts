@@ -1,4 +1,4 @@
-// What each fast path gains: one broker with all of them beside one that lacks it, on the row of the benchmark
+// What each fast path gains: brokers with all of them beside brokers that lack it, on the row of the benchmark
 // saturation that core/platform/host/linux/fast_paths.ts names. A path that gains less than a tenth on every row,
 // in throughput and in CPU time, should be deleted. Needs cc and OpenSSL's headers.
 //
@@ -11,8 +11,11 @@
 
 import { FAST_PATHS } from "../../core/platform/host/linux/fast_paths.ts";
 import { LoadGenerator } from "./loads/load_generator.ts";
-import { singleBrokerLoads } from "./loads/saturation_loads.ts";
-import { startSingleBrokers, wrapped } from "./loads/servers.ts";
+import {
+  replicatedLoads,
+  singleBrokerLoads,
+} from "./loads/saturation_loads.ts";
+import { startClusters, startSingleBrokers, wrapped } from "./loads/servers.ts";
 import { SaturationTables } from "./report/saturation_tables.ts";
 
 const build = Deno.args[0] ?? "dist/kq";
@@ -29,8 +32,11 @@ const tables = new SaturationTables(generator);
 
 // Each group gets new brokers, so that all of them are equally warm.
 for (const [row, group] of Map.groupBy(paths, ([, { row }]) => rows ?? row)) {
-  const loads = singleBrokerLoads.filter(({ title }) =>
-    rows ? title.match(rows) : title === row
+  const isChosen = ({ title }: { title: string }): boolean =>
+    rows ? title.match(rows) !== null : title === row;
+  const isReplicated = !singleBrokerLoads.some(isChosen);
+  const loads = (isReplicated ? replicatedLoads : singleBrokerLoads).filter(
+    isChosen,
   );
   if (loads.length === 0) throw new Error(`saturation has no row "${row}"`);
   await using stack = new AsyncDisposableStack();
@@ -39,7 +45,7 @@ for (const [row, group] of Map.groupBy(paths, ([, { row }]) => rows ?? row)) {
   const builds = names.map((name) =>
     wrapped(`env KQ_FAST_PATHS_OFF=${name}`, build, `${own}/${name}`)
   );
-  const targets = await startSingleBrokers({
+  const targets = await (isReplicated ? startClusters : startSingleBrokers)({
     builds: [build, ...builds],
     hasKafka: false,
     directory: own,
