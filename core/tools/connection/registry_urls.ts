@@ -9,12 +9,12 @@ type Config = ReadonlyMap<string, string>;
 
 /** As `registryUrls`, with `--schema-registry` or else `KQ_SCHEMA_REGISTRY`. */
 export function commandRegistryUrls(
-  { process }: CommandContext,
+  context: CommandContext,
   flag: string | undefined,
   config: Config,
 ): URL[] | null {
   return registryUrls(
-    flag ?? (process.env("KQ_SCHEMA_REGISTRY") || undefined),
+    flag ?? (context.process.env("KQ_SCHEMA_REGISTRY") || undefined),
     config,
   );
 }
