@@ -161,7 +161,7 @@ interface Synced extends Checkpoint {
 export class GroupFollower {
   readonly #clients: FlowClients;
   readonly #synced = new WeakMap<MirroredPartition, Map<string, Synced>>();
-  /** The flow's members at the last successful `commit`. */
+  /** The flow's members at the last `commit`. */
   #memberIds: ReadonlySet<string> = new Set();
 
   constructor(clients: FlowClients) {
@@ -178,6 +178,8 @@ export class GroupFollower {
     return this.#follow(topics, async (all, isDeleted) => {
       // Commits are not fenced, so a process that joins again after a pause may just have committed old offsets.
       const comparesAll = !memberIds.isSubsetOf(this.#memberIds);
+      // Only once, even if this round fails: a comparison also undoes a deliberate rewind.
+      this.#memberIds = memberIds;
       const changes = await supportedBy(
         target,
         all.filter(({ isCurrent }) => comparesAll || !isCurrent),
@@ -227,7 +229,6 @@ export class GroupFollower {
       );
       for (const { group, done } of known) if (!active.has(group)) done();
       throwFirst(failed);
-      this.#memberIds = memberIds;
     });
   }
 
