@@ -33,16 +33,14 @@ export interface KafkaCase extends PermissionCase {
 
 const NEEDS_KQ: KafkaCase = {
   error:
-    /requires a kq broker|not a kq broker|only kq controllers|Apache Kafka,? or|(is|run) Apache Kafka/,
+    /requires a kq broker|not a kq broker|only kq controllers|Apache Kafka,? or/,
 };
 const KQ_ONLY_COMMANDS = [
   "broker history",
   "client list",
   "cluster claim-store",
-  "cluster events",
   "cluster losses",
   "cluster repair",
-  "cluster verify",
   "compact",
   "compact status",
   "kraft status",
@@ -62,6 +60,10 @@ const FRAGILE = /while broker \d restarts/;
 /** By command line. A name with flags is one more case of its command. */
 export const KAFKA_CASES: Readonly<Record<string, KafkaCase>> = {
   ...Object.fromEntries(KQ_ONLY_COMMANDS.map((name) => [name, NEEDS_KQ])),
+  "cluster events": {
+    error: /keeps no events, because its brokers run Apache Kafka/,
+  },
+  "cluster verify": { error: /is Apache Kafka, and cannot be compared/ },
   "backup create --full": {
     args: "--to /@backup",
     needs: [
