@@ -28,6 +28,8 @@ const SELECTED = new RegExp(Deno.env.get("KQ_CASES") ?? "");
 const EXEMPT = /^backup create /;
 /** After one lost response, their retry shows that the change is complete. */
 const RECOVERING = /^(acl remove|topic delete) /;
+/** It first commits its unchanged progress as a trial. Losing that response leaves no outcome open. */
+const STARTS_WITH_TRIAL = /^queue redrive /;
 
 async function changingCases(
   all: readonly CommandCase[],
@@ -50,7 +52,10 @@ async function violation(
   const before = await effectOf(cluster, each);
   const link = new LossyLink(cluster.terminal.host);
   const process = new FakeProcess({ stdin: each.stdin });
-  link.arm(loss);
+  link.arm(
+    loss,
+    STARTS_WITH_TRIAL.test(each.line) ? [apiKeys.Produce] : undefined,
+  );
   if (isInterrupted) void link.struck.then(() => process.signal("SIGINT"));
   const { exitCode, stdout, stderr } = await attemptCase(cluster, each, {
     host: link.host,
