@@ -1,7 +1,7 @@
 // Every command that changes something loses the responses to its changes. It must succeed with
 // its effect, or report that the outcome is unknown. `KQ_CASES=PATTERN` selects command lines.
 
-import { doesNotMatch, equal, ok } from "node:assert/strict";
+import { doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import {
   CASES,
@@ -142,3 +142,20 @@ Deno.test("a deletion whose retry finds nothing left succeeds, and lists what it
     doesNotMatch(stderr, /no ACL was removed/);
     doesNotMatch((await cluster.attempt("acl list")).stdout, /ann/);
   }));
+
+for (const api of ["OffsetCommit", "Produce"] as const) {
+  const redrives = cases.filter(({ line }) => STARTS_WITH_TRIAL.test(line));
+  Deno.test(`a redrive that loses the cluster at its first ${api} suggests no other group`, () =>
+    onBrokers(redrives, async (cluster) => {
+      for (const each of redrives) {
+        const link = new LossyLink(cluster.terminal.host);
+        link.arm("the response and the cluster", [apiKeys[api]]);
+        const { stderr } = await attemptCase(cluster, each, {
+          host: link.host,
+        });
+        match(stderr, /cannot record the progress/);
+        doesNotMatch(stderr, /--progress-group|--untracked/);
+        equal(stderr.includes("may repeat the last batch"), api === "Produce");
+      }
+    }));
+}

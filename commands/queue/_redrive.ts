@@ -389,16 +389,17 @@ export class Redrive {
           : `${result.topic}:${result.partition}:${result.offset}`,
       });
     });
-    await this.#commit(place, progress);
+    await this.#commit(place, progress, "a new run may repeat the last batch");
   }
 
   async #commit(
     place: TopicPartition,
     { offset, metadata }: RedriveProgress,
+    ...notes: string[]
   ): Promise<void> {
     const { lock, progressGroup } = this.#options;
     await lock?.commit({ ...place, offset, metadata }).catch((error) => {
-      throw progressError(progressGroup, error);
+      throw progressError(progressGroup, error, ...notes);
     });
   }
 
@@ -408,17 +409,34 @@ export class Redrive {
   }
 }
 
-function progressError(group: string, error: Error): ExitError {
+/** @param notes What the failure means for the next run. */
+function progressError(
+  group: string,
+  error: Error,
+  ...notes: string[]
+): ExitError {
   if (error instanceof ExitError) return error;
+  const cause = errorText(error).replace(/\.$/, "");
   return new ExitError(
     exitCodeOf(error),
-    `cannot record the progress in group ${group}: ${
-      errorText(error).replace(/\.$/, "")
-    }; ` +
-      (hasName(error, "INVALID_SESSION_TIMEOUT")
-        ? "pass a value that the brokers accept with -X session.timeout.ms"
-        : "that needs Read on the group, so choose another with --progress-group, or use --untracked"),
+    [
+      `cannot record the progress in group ${group}: ${cause}`,
+      ...notes,
+      ...remediesFor(error),
+    ].join("; "),
   );
+}
+
+/** Another group knows nothing of earlier runs, and would send their dead letters again. So only a denial suggests one. */
+function remediesFor(error: Error): string[] {
+  if (hasName(error, "INVALID_SESSION_TIMEOUT")) {
+    return ["pass a value that the brokers accept with -X session.timeout.ms"];
+  }
+  return hasName(error, "GROUP_AUTHORIZATION_FAILED")
+    ? [
+      "that needs Read on the group, so choose another with --progress-group, or use --untracked",
+    ]
+    : [];
 }
 
 function progressOf(
