@@ -741,5 +741,5 @@ export class PartitionLog {
 /** A follower waits for each of its writes, so it may continue while the disk is stalled. */
 function assertTakesAppends(writer: DirectoryWriter, isLeader: boolean): void {
   if (!writer.isFull && !(isLeader && writer.isStalled)) return;
-  throw stalledError(writer.path);
+  throw stalledError(writer);
 }

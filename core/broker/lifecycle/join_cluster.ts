@@ -286,7 +286,7 @@ function followStalls(
   for (const partition of instance.serving?.broker.partitions ?? []) {
     const writer = partition.log?.writer;
     if (writer?.isStalled) {
-      partition.disk.stalled(stalledError(writer.path));
+      partition.disk.stalled(stalledError(writer));
     }
   }
   if (instance.stopped === null) cluster.replicasLost();

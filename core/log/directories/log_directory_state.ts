@@ -125,10 +125,14 @@ export function isTransient(error: unknown): boolean {
       error.kind === "busy");
 }
 
-/** The error for writes that a slow disk keeps waiting. */
-export function stalledError(path: string): KafkaError {
+/** The error for writes that a slow disk, or the retries of an earlier call, keep waiting. */
+export function stalledError(
+  { path, retried }: { readonly path: string; readonly retried: Error | null },
+): KafkaError {
   return new KafkaError(
     "KAFKA_STORAGE_ERROR",
-    `Log directory "${path}" does not keep up with its writes; they resume when its disk responds.`,
+    retried === null
+      ? `Log directory "${path}" does not keep up with its writes; they resume when its disk responds.`
+      : `Log directory "${path}" retries an earlier write: ${retried.message}`,
   );
 }

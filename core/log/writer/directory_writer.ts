@@ -145,6 +145,11 @@ export class DirectoryWriter {
     return this.#isStalled;
   }
 
+  /** The error of the call that is being retried, such as a full disk's. */
+  get retried(): HostError | null {
+    return this.#retried;
+  }
+
   /** @throws {HostError} If queued calls were dropped after a failure. */
   assertIntact(): void {
     if (this.#failure !== null) throw this.#failure;

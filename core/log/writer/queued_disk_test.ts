@@ -20,6 +20,7 @@ import {
 } from "../../platform/host/host.ts";
 import { diskSuite } from "../../testing/disk_suite.ts";
 import { queuedHost } from "../../testing/fixtures/queued_disk_fixture.ts";
+import { stalledError } from "../directories/log_directory_state.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
 import { caseCount } from "../../testing/thoroughness.ts";
@@ -379,9 +380,12 @@ for (const kind of ["noSpace", "tooManyFiles"] as const) {
       await sleep(sim.host.clock, 60_000);
       deepStrictEqual(sim.disk.paths(), ["/data/idle"]);
       deepStrictEqual(disk.list("/data"), ["final", "idle"]);
+      deepStrictEqual(writer.retried?.kind, kind);
+      ok(stalledError(writer).message.endsWith(writer.retried.message));
       sim.disk.clearFaults();
       await file.sync();
       await writer.whenDone();
+      ok(stalledError(writer).message.includes("does not keep up"));
       deepStrictEqual(sim.disk.readFile("/data/final"), encodeUtf8("new"));
       deepStrictEqual(failures, []);
     });
