@@ -41,7 +41,12 @@ async function install(usesKafka: boolean): Promise<Adapter> {
   return {
     classPath: await compileFolder(jars, new URL("adapter", import.meta.url)),
     javaPackage: "kq.kafkatests",
-    jvmFlags: ["-Xmx1500m", `-Dadapter.kafka=${usesKafka}`],
+    jvmFlags: [
+      "-Xmx1500m",
+      // The TLS tests generate many RSA keys, and time out without the optimizing compiler.
+      "-XX:TieredStopAtLevel=4",
+      `-Dadapter.kafka=${usesKafka}`,
+    ],
     command: usesKafka ? kafkaNode(dirname(jars)) : kqServer("broker"),
   };
 }
