@@ -2,7 +2,7 @@
 # Clients on the host connect to localhost:9092, other services to kq:19092.
 services:
   kq:
-    image: ${KQ_IMAGE:-kq:1.0.0}
+    image: ${KQ_IMAGE:-kq:2.0.0}
     ports:
       - 127.0.0.1:9092:9092
     environment:

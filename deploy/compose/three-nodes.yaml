@@ -1,7 +1,7 @@
 # Three nodes without authentication, each a broker and a controller. Any one may fail.
 # Clients on the host connect to localhost:9092, 9094 or 9096, other services to kq-1:19092.
 x-node: &node
-  image: ${KQ_IMAGE:-kq:1.0.0}
+  image: ${KQ_IMAGE:-kq:2.0.0}
   healthcheck:
     test: [CMD, wget, -qO-, "http://127.0.0.1:9404/readyz"]
     interval: 5s

@@ -2,7 +2,7 @@
 # Clients on the host connect to localhost:19092 and localhost:18081, other services to redpanda:9092 and redpanda:8081.
 services:
   redpanda:
-    image: ${KQ_IMAGE:-kq:1.0.0}
+    image: ${KQ_IMAGE:-kq:2.0.0}
     ports:
       - 127.0.0.1:19092:19092
       - 127.0.0.1:18081:8081
