@@ -6,6 +6,7 @@
 // leader, initialize a new quorum, load the ACLs. Brokers are admitted after that.
 
 import { stackOf, WARN } from "../../platform/logging/logger.ts";
+import { Serial } from "../../platform/base/serial.ts";
 import { BUILD_VERSION } from "../../platform/base/version.ts";
 import type { Access } from "../auth/authorizer.ts";
 import { scramAccount } from "../auth/scram_credentials.ts";
@@ -110,6 +111,7 @@ export class KraftController implements ControllerState {
   readonly #directory: string;
   readonly #member: EnsembleMember;
   readonly #nodeUser: NodeUser | null;
+  readonly #identityWrites = new Serial();
   #failure: Error | null = null;
   #isClosed = false;
   #stopWatching = () => {};
@@ -415,9 +417,12 @@ export class KraftController implements ControllerState {
     // A broker writes the file in its own directories.
     if (settings.isBroker && !config["metadata.log.dir"]) return;
     const directory = metadataDirectory(config);
-    if (readMetaProperties(host.disk, directory) !== null) return;
     const { nodeId } = settings;
-    await writeNodeIdentity(host, directory, { nodeId, clusterId });
+    // The watch can fire while this call still writes.
+    await this.#identityWrites.run(async () => {
+      if (readMetaProperties(host.disk, directory) !== null) return;
+      await writeNodeIdentity(host, directory, { nodeId, clusterId });
+    });
   }
 
   async #loadAcls(): Promise<Access | null> {

@@ -21,6 +21,7 @@ import {
   withKraftWorld,
 } from "../../testing/fixtures/kraft_world.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { CLUSTER_ID } from "../../replication/metadata/znode_layout.ts";
 import { formatStorage } from "./format.ts";
 
 const BOTH = "broker,controller";
@@ -86,6 +87,34 @@ Deno.test("dedicated controllers and brokers take any node ids", () =>
     }
     await createTopic(world, 1001, "u", 2);
     equal(world.broker(1001).cluster.brokerEpoch, brokerEpoch);
+  }));
+
+Deno.test("a controller that hears of the cluster id again while it stores it keeps running", () =>
+  withKraftWorld({ 1: "controller", 2: "broker" }, async (world) => {
+    await world.start([1]);
+    const { disk } = world.machine(1).host;
+    const controller = world.controller(1)!;
+    const failures: Error[] = [];
+    void controller.failed.then((error) => failures.push(error));
+    const sync = Promise.withResolvers<void>();
+    const open = disk.open.bind(disk);
+    disk.open = (path, mode) => {
+      const file = open(path, mode);
+      if (path.endsWith("/meta.properties.tmp")) file.sync = () => sync.promise;
+      return file;
+    };
+    await world.start([2]);
+    const { data, stat } = await controller.znodes.get(CLUSTER_ID);
+    await controller.znodes.set(CLUSTER_ID, data, stat.version);
+    await sleep(world.host.clock, 1_000);
+    equal(readMetaProperties(disk, "/data"), null);
+    sync.resolve();
+    await sleep(world.host.clock, 1_000);
+    deepEqual(failures, []);
+    equal(
+      readMetaProperties(disk, "/data")?.clusterId,
+      world.broker(2).clusterId,
+    );
   }));
 
 Deno.test("a new quorum waits for all voters, logs why, and can be stopped; later a majority is enough", () =>
