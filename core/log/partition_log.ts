@@ -360,9 +360,8 @@ export class PartitionLog {
     }
     const repeated = judgeAppend(prepared, this, options, freeSpace);
     if (repeated !== null) return this.#duplicate(repeated);
-    if (options.mayDefer) writer?.start();
-    const isDeferred = options.mayDefer === true &&
-      freeSpace?.mayFillUp !== true;
+    const isDeferred = options.mayDefer === true;
+    if (isDeferred) writer?.start();
     const durable = this.#storage.write(
       prepared.bytes,
       batches,

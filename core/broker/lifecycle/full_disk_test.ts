@@ -83,6 +83,40 @@ Deno.test("A nearly full disk rejects only producers, until there is free space 
   });
 });
 
+Deno.test("A slow disk that fills up completely rejects the batch, and still deletes a topic", async () => {
+  const sim = simHost(412);
+  await sim.run(async () => {
+    const broker = await TestBroker.start(sim.host, {
+      "log.dirs.min.free.bytes": 0,
+    });
+    await broker.createTopic("t");
+    await broker.createTopic("old");
+    const client = await broker.connect();
+    const records = batchOf(["x".repeat(200_000)]);
+    const produce = (topic: string) => produceOne(client, topic, records);
+    for (let count = 0; count < 10; count++) await produce("old");
+    sim.disk.capacityBytes = sim.disk.usedBytes + 4 * MIB;
+    await sleep(sim.host.clock, 1500);
+    sim.disk.writers!.lateChance = 1;
+    let acknowledgedCount = 0;
+    while ((await produce("t")).errorCode === ErrorCode.NONE) {
+      acknowledgedCount++;
+    }
+    // From the first rejection on, the disk counts as nearly full.
+    strictEqual((await produce("t")).errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    const { log } = broker.broker.partitions.get("t", 0);
+    strictEqual(log!.logEndOffset, acknowledgedCount);
+    const admin = createAdmin(sim.host, {
+      "bootstrap.servers": "127.0.0.1:9092",
+    });
+    await admin.deleteTopics(["old"]);
+    admin.close();
+    await sleep(sim.host.clock, 70_000);
+    strictEqual((await produce("t")).baseOffset, acknowledgedCount);
+    strictEqual(await broker.stop(), true);
+  });
+});
+
 Deno.test("A full disk is a health problem, and a batch behind a rejected one is not out of order", async () => {
   const sim = simHost(412);
   await sim.run(async () => {

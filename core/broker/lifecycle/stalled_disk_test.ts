@@ -177,6 +177,41 @@ Deno.test("a queued append that finds the disk full is rolled back, and its retr
     strictEqual(await broker.stop(), true);
   }));
 
+for (const lateChance of [0, 1]) {
+  Deno.test(`appends are rolled back if the disk becomes nearly full between them (waits time out: ${lateChance > 0})`, () =>
+    withTwoDisks(async (broker, sim) => {
+      const log = logOf(broker, 0);
+      const append = async (value: string) =>
+        await log.append(batchOf([value]), {
+          leaderEpoch: 0,
+          nowMs: sim.host.clock.wallMs(),
+          origin: "client",
+          mayDefer: true,
+        }).durable;
+      sim.disk.writers!.lateChance = lateChance;
+      sim.disk.failRandomly(
+        1,
+        "noSpace",
+        ({ action, path }) => action === "write" && path.endsWith(".log"),
+      );
+      const before = append("before");
+      log.freeSpace!.noteFull();
+      await Promise.all(
+        [before, append("after")].map((appended) =>
+          rejects(appended, { errorName: "KAFKA_STORAGE_ERROR" })
+        ),
+      );
+      strictEqual(log.logEndOffset, 1);
+      sim.disk.clearFaults();
+      await append("again");
+      await broker.stop();
+      const restarted = await TestBroker.start(sim.host, TWO_DIRECTORIES);
+      const values = valuesOf(readAll(logOf(restarted, 0)));
+      deepStrictEqual(values, ["first", "again"]);
+      await restarted.stop();
+    }));
+}
+
 for (const isReplicated of [true, false]) {
   Deno.test(`a rolled-back append does not move the last stable offset (markers replicated: ${isReplicated})`, () =>
     withTwoDisks(async (broker, sim) => {

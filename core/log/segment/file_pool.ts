@@ -195,7 +195,7 @@ export class PooledFile {
   /**
    * As `writeAt`, for batches at the end of a log.
    *
-   * @param isDeferred Whether to leave even a fast write to the writer thread.
+   * @param isDeferred Whether the log can roll it back; see `QueuedFile.append`.
    * @returns The call to wait for; `null` if the bytes are written.
    */
   append(

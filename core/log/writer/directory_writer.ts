@@ -5,6 +5,8 @@
 //   other calls  queued, and the main thread waits a few milliseconds for the result.
 //                If the disk is slower than that, the call stays queued and counts as done.
 //
+// On a nearly full disk, the main thread waits for appends and index writes too, and longer.
+//
 // Reads see the effect of queued calls (`directory_view.ts`). Since calls run in order, a
 // killed process leaves the effect of a prefix of them, as it does without the thread.
 //
@@ -33,9 +35,9 @@ import { eventFacts } from "../../platform/logging/events.ts";
 
 /** How long the main thread waits for a call other than an append. */
 const WAIT_MS = 10;
-/** The same on a nearly full disk, where a failure that comes in time does no harm. */
+/** How long it waits for any call on a nearly full disk, where a failure that comes in time does no harm. */
 const CAUTIOUS_WAIT_MS = 1000;
-/** After a wait times out, the main thread does not wait again for this many times as long. */
+/** After a wait times out, only a longer one is tried for this many times `WAIT_MS`. */
 const WAIT_BACKOFF = 10;
 /** How long one turn of the event loop may spend on feeding a backlog to the thread. */
 const CATCH_UP_MS = 1;
@@ -95,6 +97,8 @@ export class DirectoryWriter {
   /** Whether nothing is submitted until the next tick. */
   #isBackingOff = false;
   #waitsFromMs = -Infinity;
+  /** The length of the last wait that timed out. A longer one may still succeed. */
+  #timedOutMs = WAIT_MS;
   #skipsWaits = false;
   #isWakeDue = false;
   #unannouncedBytes = 0;
@@ -206,13 +210,14 @@ export class DirectoryWriter {
     if (this.#skipsWaits) return this.queue(queued);
     this.#add(queued);
     this.#awaited = queued;
+    const waitMs = this.isNearlyFull ? CAUTIOUS_WAIT_MS : WAIT_MS;
+    const isSlow = waitMs <= this.#timedOutMs &&
+      (this.isBehind || this.#clock.monotonicMs() < this.#waitsFromMs);
     if (this.#queuedBytes >= BLOCKING_BYTES) this.drain(Infinity);
-    else if (!this.isBehind && this.#clock.monotonicMs() >= this.#waitsFromMs) {
-      const waitMs = this.isNearlyFull ? CAUTIOUS_WAIT_MS : WAIT_MS;
-      if (!this.drain(waitMs)) {
-        this.#overdue = this.#calls[0];
-        this.#waitsFromMs = this.#clock.monotonicMs() + WAIT_BACKOFF * WAIT_MS;
-      }
+    else if (!isSlow && !this.drain(waitMs)) {
+      this.#overdue = this.#calls[0];
+      this.#timedOutMs = waitMs;
+      this.#waitsFromMs = this.#clock.monotonicMs() + WAIT_BACKOFF * WAIT_MS;
     }
     this.#awaited = null;
     if (!this.isIdle) this.#thread!.wake();

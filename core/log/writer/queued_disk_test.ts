@@ -360,6 +360,35 @@ Deno.test("a directory stays locked until its queued calls are done", async () =
   });
 });
 
+Deno.test("a write to a nearly full disk fails in time, although a shorter wait has just timed out", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    let isNearlyFull = false;
+    const { host: { disk }, writer } = await queuedHost(
+      sim.host,
+      "/data",
+      Infinity,
+      () => isNearlyFull,
+    );
+    const file = disk.open("/data/index", "create");
+    sim.disk.writers!.lateChance = 1;
+    disk.makeDirectory("/data/late");
+    ok(writer.isBehind);
+    sim.disk.writers!.lateChance = 0;
+    sim.disk.capacityBytes = sim.disk.usedBytes;
+    isNearlyFull = true;
+    throws(() => file.writeAt(new Uint8Array(8), 0), { kind: "noSpace" });
+    ok(writer.isIdle);
+    // Once the longer wait has timed out too, the main thread stops waiting.
+    sim.disk.capacityBytes = Infinity;
+    sim.disk.writers!.lateChance = 1;
+    file.writeAt(new Uint8Array(8), 0);
+    sim.disk.writers!.lateChance = 0;
+    file.writeAt(new Uint8Array(8), 8);
+    ok(!writer.isIdle);
+  });
+});
+
 for (const kind of ["noSpace", "tooManyFiles"] as const) {
   Deno.test(`a call that fails late (${kind}) is retried, and the calls after it wait`, async () => {
     const sim = simHost(1);

@@ -77,26 +77,30 @@ export class QueuedFile implements File {
   }
 
   writeAt(source: Uint8Array, position: number): void {
-    if (this.#isDirect()) return this.#opened()!.writeAt(source, position);
-    for (let at = 0; at < source.length; at += WRITE_MAX_BYTES) {
-      this.#context.writer.assertIntact();
-      this.#context.writer.run(this.#write("write", source, position, at));
-    }
+    this.#run("write", source, position);
   }
 
-  /** Writes without waiting for the disk; `lastQueued` has the result. */
+  /** As `writeBehind`, but its log can roll it back after a late failure: `lastQueued` has the result. */
   append(source: Uint8Array, position: number): void {
     this.#queue("append", source, position);
   }
 
   /** As `writeAt`, but it waits for the result only if the disk may be full. */
   writeBehind(source: Uint8Array, position: number): void {
-    if (this.#context.writer.isNearlyFull) this.writeAt(source, position);
-    else this.#queue("write", source, position);
+    this.#queue("write", source, position);
+  }
+
+  #run(kind: "write" | "append", source: Uint8Array, position: number): void {
+    if (this.#isDirect()) return this.#opened()!.writeAt(source, position);
+    for (let at = 0; at < source.length; at += WRITE_MAX_BYTES) {
+      this.#context.writer.assertIntact();
+      this.#context.writer.run(this.#write(kind, source, position, at));
+    }
   }
 
   #queue(kind: "write" | "append", source: Uint8Array, position: number): void {
     const { writer } = this.#context;
+    if (writer.isNearlyFull) return this.#run(kind, source, position);
     this.#assertWritable();
     if (
       writer.thread !== null && writer.directWrites?.begin(source.length) &&
