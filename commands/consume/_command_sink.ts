@@ -13,10 +13,10 @@ import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { UserCommand } from "../../core/tools/cli/user_command.ts";
 import { rangeText } from "../../core/tools/records/incomplete_read.ts";
-import type { Batch, Batches } from "./_batch.ts";
+import type { Batch, Batches } from "../../core/tools/sinks/batch.ts";
 import type { CommandDestination } from "./_destination.ts";
-import type { GroupSink } from "./_group_sink.ts";
-import type { MemberCalls } from "./_member_calls.ts";
+import type { GroupSink } from "../../core/tools/sinks/group_sink.ts";
+import type { MemberCalls } from "../../core/tools/sinks/member_calls.ts";
 
 const BATCH_BYTES_MAX = 16 * MIB;
 

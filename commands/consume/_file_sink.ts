@@ -23,7 +23,7 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import type { Batch, Batches } from "./_batch.ts";
+import type { Batch, Batches } from "../../core/tools/sinks/batch.ts";
 import type { FileDestination } from "./_destination.ts";
 import {
   announcedEnd,
@@ -32,8 +32,8 @@ import {
   type FileRange,
   lastFiles,
 } from "./_export_files.ts";
-import type { GroupSink } from "./_group_sink.ts";
-import type { MemberCalls } from "./_member_calls.ts";
+import type { GroupSink } from "../../core/tools/sinks/group_sink.ts";
+import type { MemberCalls } from "../../core/tools/sinks/member_calls.ts";
 
 /** For the open files together, unless `--file-size` needs more. */
 const MEMORY_BYTES = 128 * MIB;

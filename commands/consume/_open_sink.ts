@@ -1,15 +1,15 @@
 // Creates the sink that the command line of `consume --group` names.
 
 import type { GroupConsumer } from "../../core/client/group_consumer.ts";
-import { DAY_MS } from "../../core/platform/base/units.ts";
+import { DAY_MS, MINUTE_MS } from "../../core/platform/base/units.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { Batches } from "./_batch.ts";
-import type { GroupSink } from "./_group_sink.ts";
-import { MemberCalls } from "./_member_calls.ts";
+import { Batches } from "../../core/tools/sinks/batch.ts";
+import type { GroupSink } from "../../core/tools/sinks/group_sink.ts";
+import { MemberCalls } from "../../core/tools/sinks/member_calls.ts";
 import { outputSink } from "./_output_sink.ts";
 import type { ReadJob } from "./_read_job.ts";
-import type { PrinterOutput } from "./_record_printer.ts";
+import type { PrinterOutput } from "../../core/tools/sinks/record_printer.ts";
 
 const SETTINGS = [
   ["max.poll.records", 6000],
@@ -39,7 +39,11 @@ export async function openSink(
     printerFor = (out: PrinterOutput) => parquetFilePrinter(out, flags);
   }
   const batches = new Batches(printerFor);
-  const calls = new MemberCalls(context, consumer, job);
+  const calls = new MemberCalls(context, consumer, {
+    group: job.group!,
+    isByHand: job.isByHand,
+    retryTimeoutMs: flags.timeout ?? Math.max(job.limits.clusterMs, MINUTE_MS),
+  });
   if (destination.name !== "--output-dir") {
     const { CommandSink } = await import("./_command_sink.ts");
     return new CommandSink(context, calls, batches, destination);

@@ -5,7 +5,7 @@ import { isRetriable } from "../../core/client/client_error.ts";
 import type { GroupConsumer } from "../../core/client/group_consumer.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { PrintedOffsets } from "../../core/tools/records/printed_offsets.ts";
-import type { GroupSink } from "./_group_sink.ts";
+import type { GroupSink } from "../../core/tools/sinks/group_sink.ts";
 import type { ReadJob } from "./_read_job.ts";
 
 const COMMIT_INTERVAL_MS = 5000;

@@ -15,7 +15,10 @@ import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.
 import { ParquetEncoder } from "../../core/processing/sql/parquet/parquet_writer.ts";
 import { ParquetOutput } from "../../core/tools/sql_shell/parquet_output.ts";
 import type { ConsumeFlags } from "./_flags.ts";
-import type { PrinterOutput, RecordPrinter } from "./_record_printer.ts";
+import type {
+  PrinterOutput,
+  RecordPrinter,
+} from "../../core/tools/sinks/record_printer.ts";
 
 const HEADER = {
   kind: "STRUCT",

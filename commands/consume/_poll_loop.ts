@@ -10,7 +10,7 @@ import {
   type PartitionSource,
 } from "./_new_partitions.ts";
 import type { Reading } from "../../core/tools/records/read_plan.ts";
-import type { RecordPrinter } from "./_record_printer.ts";
+import type { RecordPrinter } from "../../core/tools/sinks/record_printer.ts";
 import type { RecordDecoder } from "../../core/tools/registry/record_decoder.ts";
 import type { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import type { WaitLimits } from "../../core/tools/connection/wait_reporter.ts";

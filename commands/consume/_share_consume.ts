@@ -7,7 +7,7 @@ import {
   printShareRecords,
   type ShareConsuming,
 } from "../../core/tools/queues/share_consume.ts";
-import type { RecordPrinter } from "./_record_printer.ts";
+import type { RecordPrinter } from "../../core/tools/sinks/record_printer.ts";
 
 const BY_BROKER =
   "the broker chooses a share group's records; see kq offset reset";

@@ -7,7 +7,7 @@ import {
 } from "../../core/tools/cli/formats/printed_record.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import type { Output } from "../../core/tools/cli/output.ts";
-import type { RecordPrinter } from "./_record_printer.ts";
+import type { RecordPrinter } from "../../core/tools/sinks/record_printer.ts";
 
 /** Prints the number of records instead of the records. */
 export function countPrinter(

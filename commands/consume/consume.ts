@@ -5,7 +5,7 @@ import { withBackupSource } from "../../core/tools/backup/backup_source.ts";
 import { FLAGS } from "./_flags.ts";
 import { anyOf, chosenPartitions } from "./_topic_choice.ts";
 import { type ReadJob, readJob } from "./_read_job.ts";
-import { withDecoder } from "./_record_printer.ts";
+import { withDecoder } from "../../core/tools/sinks/record_printer.ts";
 import { readDirectly } from "./_direct_consume.ts";
 
 export default withBackupSource(command({

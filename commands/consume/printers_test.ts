@@ -19,7 +19,10 @@ import { csvLine } from "../../core/tools/cli/formats/rows.ts";
 import { TextSearch } from "../../core/tools/cli/formats/text_search.ts";
 import { Output } from "../../core/tools/cli/output.ts";
 import { ChunkCursor, IN_PLACE } from "./_chunk_cursor.ts";
-import { recordPrinter, withDecodeHint } from "./_record_printer.ts";
+import {
+  recordPrinter,
+  withDecodeHint,
+} from "../../core/tools/sinks/record_printer.ts";
 
 const texts = fc.string({
   unit: fc.constantFrom(

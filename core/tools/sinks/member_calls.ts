@@ -1,21 +1,22 @@
-// The calls of an export to its group coordinator and its store, with retries through an outage.
+// The calls of an export or a loader to its group coordinator and its store, with retries through an outage.
 
-import { isExpulsion } from "../../core/client/group/membership.ts";
+import { isExpulsion } from "../../client/group/membership.ts";
 import type {
   CommittedOffset,
   GroupConsumer,
   OffsetToCommit,
-} from "../../core/client/group_consumer.ts";
-import type { TopicPartition } from "../../core/client/metadata.ts";
-import { MINUTE_MS } from "../../core/platform/base/units.ts";
-import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import {
-  isTransient,
-  type Job,
-  retrying,
-} from "../../core/tools/transfer/retries.ts";
-import type { ReadJob } from "./_read_job.ts";
+} from "../../client/group_consumer.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { isTransient, type Job, retrying } from "../transfer/retries.ts";
+
+export interface MemberOptions {
+  readonly group: string;
+  /** Whether the partitions are assigned manually, without joining the group. */
+  readonly isByHand: boolean;
+  readonly retryTimeoutMs: number;
+}
 
 export class MemberCalls {
   /** True from a call that the group rejected until the consumer has given up its partitions. */
@@ -28,9 +29,9 @@ export class MemberCalls {
   constructor(
     { host, note, interrupted }: CommandContext,
     readonly consumer: GroupConsumer,
-    { flags, group, limits, isByHand }: ReadJob,
+    { group, isByHand, retryTimeoutMs }: MemberOptions,
   ) {
-    this.group = group!;
+    this.group = group;
     this.#isByHand = isByHand;
     this.#interrupted = interrupted;
     this.#job = {
@@ -38,7 +39,7 @@ export class MemberCalls {
       note,
       // After an interrupt, each call still gets one attempt.
       interrupted: new AbortController().signal,
-      retryTimeoutMs: flags.timeout ?? Math.max(limits.clusterMs, MINUTE_MS),
+      retryTimeoutMs,
     };
   }
 

@@ -1,8 +1,8 @@
 // What takes the records of a group member, and commits their offsets when they are delivered.
 
-import type { OffsetToCommit } from "../../core/client/group_consumer.ts";
-import type { TopicPartition } from "../../core/client/metadata.ts";
-import type { RecordPrinter } from "./_record_printer.ts";
+import type { OffsetToCommit } from "../../client/group_consumer.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
+import type { RecordPrinter } from "./record_printer.ts";
 
 export interface GroupSink extends RecordPrinter {
   /** Whether a read with an end is complete only when the whole group has committed up to it. */

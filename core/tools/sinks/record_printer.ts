@@ -1,30 +1,30 @@
 // Prints records as they arrive, in any format.
 
-import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
-import type { Output } from "../../core/tools/cli/output.ts";
-import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import type { OutputFormat } from "../cli/args/flags.ts";
+import type { Output } from "../cli/output.ts";
+import type { PrintedRecord } from "../cli/formats/printed_record.ts";
 import {
   jsonBytes,
   jsonRecordWriter,
   recordToJson,
-} from "../../core/tools/cli/formats/record_json.ts";
+} from "../cli/formats/record_json.ts";
 import {
   recordWriter,
   terminalRecordWriter,
-} from "../../core/tools/cli/formats/record_writer.ts";
+} from "../cli/formats/record_writer.ts";
 import {
   cellText,
   printable,
   printableLines,
   type Row,
   toYaml,
-} from "../../core/tools/cli/formats/rows.ts";
-import { writeCsvBytes } from "../../core/tools/cli/formats/quoted_bytes.ts";
-import { padded, widthOf } from "../../core/tools/cli/formats/text_width.ts";
-import { likelySchemaId } from "../../core/processing/schemas/framing.ts";
-import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
-import { FormulaGuard } from "../../core/platform/base/csv.ts";
-import type { RecordDecoder } from "../../core/tools/registry/record_decoder.ts";
+} from "../cli/formats/rows.ts";
+import { writeCsvBytes } from "../cli/formats/quoted_bytes.ts";
+import { padded, widthOf } from "../cli/formats/text_width.ts";
+import { likelySchemaId } from "../../processing/schemas/framing.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { FormulaGuard } from "../../platform/base/csv.ts";
+import type { RecordDecoder } from "../registry/record_decoder.ts";
 
 /** Prints records one by one; `end` completes the document. */
 export interface RecordPrinter {

@@ -1,10 +1,10 @@
 // Records that are formatted in memory as one document: a file of an export, or a command's input.
 // The memory is reused, so that it does not depend on when garbage is collected.
 
-import { KIB } from "../../core/platform/base/units.ts";
-import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
-import { PrintBuffer } from "../../core/tools/cli/print_buffer.ts";
-import type { PrinterOutput, RecordPrinter } from "./_record_printer.ts";
+import { KIB } from "../../platform/base/units.ts";
+import type { PrintedRecord } from "../cli/formats/printed_record.ts";
+import { PrintBuffer } from "../cli/print_buffer.ts";
+import type { PrinterOutput, RecordPrinter } from "./record_printer.ts";
 
 const PAGE_BYTES = 32 * KIB;
 
