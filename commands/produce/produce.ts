@@ -16,14 +16,18 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { bulkAccessOf, type Producer } from "../../core/client/producer.ts";
 import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { setDeliveryTimeout } from "../../core/tools/connection/delivery_timeout.ts";
-import { Committing } from "./_transactions.ts";
-import { RecordSources } from "./_record_source.ts";
-import { isRowFormat, ROW_FORMATS, tableFormatOf } from "./_row_formats.ts";
+import { Committing } from "../../core/tools/load/transactions.ts";
+import { RecordSources } from "../../core/tools/load/record_source.ts";
+import {
+  isRowFormat,
+  ROW_FORMATS,
+  tableFormatOf,
+} from "../../core/tools/load/row_formats.ts";
 import {
   delimiterFlags,
   delimiterOf,
 } from "../../core/tools/cli/args/delimiter_flags.ts";
-import { Sending } from "./_sending.ts";
+import { Sending } from "../../core/tools/load/sending.ts";
 import {
   LAST_WAIT_MS,
   sayingWaits,
@@ -37,9 +41,9 @@ import { TransferProgress } from "../../core/tools/records/transfer_progress.ts"
 import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { hiddenTopicError } from "../../core/tools/topics/topic_partitions.ts";
 import { acceptingFlag } from "../../core/tools/cli/harm.ts";
-import { ExpiryCheck } from "./_expiry.ts";
-import { PlainJsonCheck } from "./_plain_json.ts";
-import { TombstoneCheck } from "./_tombstones.ts";
+import { ExpiryCheck } from "../../core/tools/load/expiry.ts";
+import { PlainJsonCheck } from "../../core/tools/load/plain_json.ts";
+import { TombstoneCheck } from "../../core/tools/load/tombstones.ts";
 import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
 import {
   givenFlags,
@@ -318,7 +322,9 @@ export default command({
         isEncoded ? null : await uncompressedLimit(context, config, topic),
     });
     if (mayEncode) {
-      const { openEncoder } = await import("./_record_encoder.ts");
+      const { openEncoder } = await import(
+        "../../core/tools/load/record_encoder.ts"
+      );
       sources.encoder = await openEncoder(context, config, { ...flags, topic });
     }
     if (sources.encoder === null && flags.message !== undefined) {
@@ -334,7 +340,7 @@ export default command({
       throw new UsageError("--commit-every needs --transactional-id");
     }
     if (flags["dry-run"]) {
-      const { preview } = await import("./_preview.ts");
+      const { preview } = await import("../../core/tools/load/preview.ts");
       return await preview(
         context,
         config,
@@ -345,7 +351,7 @@ export default command({
     }
     const expiry = new ExpiryCheck(context, config, { ...flags, topic });
     if (sources.mayCheck) {
-      const { checkFiles } = await import("./_check.ts");
+      const { checkFiles } = await import("../../core/tools/load/check.ts");
       await checkFiles(context, config, { ...flags, topic }, {
         sources: sources.toCheck(),
         expiry,

@@ -1,29 +1,29 @@
 // Sends records from an input to a topic and tracks the results.
 
-import { outcomeOf } from "../../core/platform/base/change_outcome.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
-import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { outcomeOf } from "../../platform/base/change_outcome.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
+import type { InputRecord } from "../cli/formats/printed_record.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
 import {
   AbortableTransactionError,
   FatalTransactionError,
-} from "../../core/client/transactions/transaction_errors.ts";
-import { sleep } from "../../core/platform/host/host.ts";
-import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { errorText } from "../../core/tools/cli/item_errors.ts";
-import type { Committing } from "./_transactions.ts";
-import type { RecordSource } from "./_record_source.ts";
-import { SentRecords } from "./_sent_records.ts";
-import type { BulkProducer } from "../../core/tools/records/bulk_producer.ts";
-import type { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
-import type { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
-import type { Receipt } from "../../core/client/producer/producer_record.ts";
-import { RejectedWithBatchError } from "../../core/client/producer/produce_call.ts";
-import type { KeyPartitioner } from "../../core/client/producer/key_partitioners.ts";
-import type { ExpiryCheck } from "./_expiry.ts";
-import type { PlainJsonCheck } from "./_plain_json.ts";
-import type { TombstoneCheck } from "./_tombstones.ts";
+} from "../../client/transactions/transaction_errors.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { errorText } from "../cli/item_errors.ts";
+import type { Committing } from "./transactions.ts";
+import type { RecordSource } from "./record_source.ts";
+import { SentRecords } from "./sent_records.ts";
+import type { BulkProducer } from "../records/bulk_producer.ts";
+import type { TransferProgress } from "../records/transfer_progress.ts";
+import type { InputPlace } from "../cli/formats/input_place.ts";
+import type { Receipt } from "../../client/producer/producer_record.ts";
+import { RejectedWithBatchError } from "../../client/producer/produce_call.ts";
+import type { KeyPartitioner } from "../../client/producer/key_partitioners.ts";
+import type { ExpiryCheck } from "./expiry.ts";
+import type { PlainJsonCheck } from "./plain_json.ts";
+import type { TombstoneCheck } from "./tombstones.ts";
 
 interface SendingOptions {
   readonly topic: string;

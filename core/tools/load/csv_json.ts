@@ -1,32 +1,25 @@
 // Turns the rows of a CSV file into JSON objects. Names and text stay as they are.
 
-import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
-import { isoDateParts } from "../../core/platform/base/iso_date.ts";
-import type { ReadChunk } from "../../core/platform/base/read_chunk.ts";
-import type { TopicRecord } from "../../core/processing/sql/engine/record_reader.ts";
-import { CsvCells } from "../../core/processing/sql/input/csv_cells.ts";
-import {
-  type CsvFile,
-  openCsv,
-} from "../../core/processing/sql/input/csv_file.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { isoDateParts } from "../../platform/base/iso_date.ts";
+import type { ReadChunk } from "../../platform/base/read_chunk.ts";
+import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
+import { CsvCells } from "../../processing/sql/input/csv_cells.ts";
+import { type CsvFile, openCsv } from "../../processing/sql/input/csv_file.ts";
 import {
   columnNames,
   inferCsv,
   MISSING,
   withPoint,
-} from "../../core/processing/sql/input/infer_csv.ts";
-import { quoted } from "../../core/processing/values/json_text.ts";
-import { isNumber } from "../../core/processing/values/sql_type.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { printable } from "../../core/tools/cli/formats/rows.ts";
-import {
-  type Token,
-  tokenOf,
-  writeToken,
-} from "../../core/tools/cli/formats/token.ts";
-import { confirmHarms, type Harm } from "../../core/tools/cli/harm.ts";
-import { PrintBuffer } from "../../core/tools/cli/print_buffer.ts";
-import type { CellKind, RowOptions, Rows } from "./_row_formats.ts";
+} from "../../processing/sql/input/infer_csv.ts";
+import { quoted } from "../../processing/values/json_text.ts";
+import { isNumber } from "../../processing/values/sql_type.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { printable } from "../cli/formats/rows.ts";
+import { type Token, tokenOf, writeToken } from "../cli/formats/token.ts";
+import { confirmHarms, type Harm } from "../cli/harm.ts";
+import { PrintBuffer } from "../cli/print_buffer.ts";
+import type { CellKind, RowOptions, Rows } from "./row_formats.ts";
 
 const [SPACE, QUOTE, BACKSLASH, CLOSE_OBJECT] = [0x20, 0x22, 0x5c, 0x7d];
 const NUMBER = /^\+?(-?)(0|[1-9]\d*|(?=\.))((?:\.\d+)?(?:[eE][+-]?\d+)?)$/;

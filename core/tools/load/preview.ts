@@ -1,29 +1,29 @@
 // `produce --dry-run`: checks the input, the topic and the permissions, without creating the topic.
 
-import type { Admin } from "../../core/client/admin.ts";
-import { isInternalTopic } from "../../core/replication/metadata/topic_name.ts";
-import { withAdminOf } from "../../core/tools/connection/connect.ts";
+import type { Admin } from "../../client/admin.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
+import { withAdminOf } from "../connection/connect.ts";
 import {
   requireOnTopics,
   requireTransactionalId,
-} from "../../core/tools/access/permissions.ts";
-import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
-import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
+} from "../access/permissions.ts";
+import { partitionsOf } from "../topics/topic_partitions.ts";
+import { untilInterrupted } from "../connection/wait_reporter.ts";
+import type { CommandContext } from "../cli/command.ts";
 import {
   BadRecordError,
   checkSource,
   type RecordCheck,
   recordCheck,
   type Target,
-} from "./_check.ts";
-import { ExpiryCheck } from "./_expiry.ts";
-import type { PlainJsonCheck } from "./_plain_json.ts";
-import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import type { RecordSource } from "./_record_source.ts";
-import { configsToCheck } from "../../core/tools/topics/configs_to_check.ts";
+} from "./check.ts";
+import { ExpiryCheck } from "./expiry.ts";
+import type { PlainJsonCheck } from "./plain_json.ts";
+import { noteDryRun } from "../cli/dry_run.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import type { RecordSource } from "./record_source.ts";
+import { configsToCheck } from "../topics/configs_to_check.ts";
 
 export async function preview(
   context: CommandContext,

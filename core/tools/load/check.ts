@@ -1,24 +1,24 @@
 // Reads the input without sending it: before a load, so that a bad file sends nothing, and for `--dry-run`.
 
-import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
-import { producerConfig } from "../../core/platform/config/client/client_config.ts";
-import { readConfig } from "../../core/platform/config/table.ts";
-import type { Clock } from "../../core/platform/host/host.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
-import { TooLongError } from "../../core/tools/cli/formats/byte_scanner.ts";
-import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
-import type { HarmFlags } from "../../core/tools/cli/harm.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { withAdminOf } from "../../core/tools/connection/connect.ts";
-import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";
-import { recordBytesMaxOf } from "../../core/tools/records/bulk_producer.ts";
-import { occasionalPause } from "../../core/tools/sql_shell/pauses.ts";
-import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
-import type { ExpiryCheck } from "./_expiry.ts";
-import type { PlainJsonCheck } from "./_plain_json.ts";
-import type { RecordSource } from "./_record_source.ts";
+import { type Admin, ConfigResourceType } from "../../client/admin.ts";
+import { producerConfig } from "../../platform/config/client/client_config.ts";
+import { readConfig } from "../../platform/config/table.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { formatMoment } from "../cli/expressions/time_expression.ts";
+import { TooLongError } from "../cli/formats/byte_scanner.ts";
+import type { InputRecord } from "../cli/formats/printed_record.ts";
+import type { HarmFlags } from "../cli/harm.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { withAdminOf } from "../connection/connect.ts";
+import { untilInterrupted } from "../connection/wait_reporter.ts";
+import { recordBytesMaxOf } from "../records/bulk_producer.ts";
+import { occasionalPause } from "../sql_shell/pauses.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
+import type { ExpiryCheck } from "./expiry.ts";
+import type { PlainJsonCheck } from "./plain_json.ts";
+import type { RecordSource } from "./record_source.ts";
 
 export interface Target extends HarmFlags {
   readonly topic: string;

@@ -4,35 +4,32 @@ import {
   decodeUtf8,
   encodeUtf8,
   encodeUtf8Pooled,
-} from "../../core/platform/base/bytes.ts";
-import { binaryKindOf } from "../../core/platform/base/file_signature.ts";
-import type { ReadChunk } from "../../core/platform/base/read_chunk.ts";
-import { unpacked } from "../../core/platform/compress/gunzip_chunks.ts";
-import type { TopicRecord } from "../../core/processing/sql/engine/record_reader.ts";
-import { RecordError } from "../../core/processing/sql/formats/format.ts";
+} from "../../platform/base/bytes.ts";
+import { binaryKindOf } from "../../platform/base/file_signature.ts";
+import type { ReadChunk } from "../../platform/base/read_chunk.ts";
+import { unpacked } from "../../platform/compress/gunzip_chunks.ts";
+import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
+import { RecordError } from "../../processing/sql/formats/format.ts";
 import {
   FileError,
   lineEnd,
   objectEnd,
   textRows,
-} from "../../core/processing/sql/input/text_rows.ts";
-import {
-  compactText,
-  skipBlanks,
-} from "../../core/processing/values/json_scan.ts";
-import { jsonWriter } from "../../core/processing/values/json_text.ts";
-import type { Row } from "../../core/processing/values/sql_type.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
-import type { RecordInputs } from "../../core/tools/cli/formats/line_reader.ts";
-import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
-import { printable } from "../../core/tools/cli/formats/rows.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { occasionalPause } from "../../core/tools/sql_shell/pauses.ts";
-import type { InputFile } from "./_input_files.ts";
-import type { RowOptions, Rows } from "./_row_formats.ts";
-import { rowRecords } from "./_row_records.ts";
+} from "../../processing/sql/input/text_rows.ts";
+import { compactText, skipBlanks } from "../../processing/values/json_scan.ts";
+import { jsonWriter } from "../../processing/values/json_text.ts";
+import type { Row } from "../../processing/values/sql_type.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { InputPlace } from "../cli/formats/input_place.ts";
+import type { RecordInputs } from "../cli/formats/line_reader.ts";
+import type { InputRecord } from "../cli/formats/printed_record.ts";
+import { printable } from "../cli/formats/rows.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { occasionalPause } from "../sql_shell/pauses.ts";
+import type { InputFile } from "./input_files.ts";
+import type { RowOptions, Rows } from "./row_formats.ts";
+import { rowRecords } from "./row_records.ts";
 
 /** Reads a file from its start. @param isChecked Whether an earlier reading has found no error. */
 export type ReadRows = (isChecked: boolean) => RecordInputs;
@@ -57,7 +54,7 @@ export async function openRows(
     }
     // The type of a column depends on all its cells.
     if (file.isPipe) await file.save(file.chunks());
-    const { csvRows } = await import("./_csv_json.ts");
+    const { csvRows } = await import("./csv_json.ts");
     const open = () => interruptible(context, file.chunks());
     const rows = await csvRows(context, open, file.name, options);
     return (isChecked) => inputsOf(rows(file.chunks(), isChecked));
@@ -163,8 +160,8 @@ async function parquetRows(
   cleanup: DisposableStack,
 ): Promise<() => Rows<Row>> {
   const [{ openParquet }, { findParquetFiles }] = await Promise.all([
-    import("../../core/processing/sql/parquet/parquet_table.ts"),
-    import("../../core/tools/sql_shell/parquet_location.ts"),
+    import("../../processing/sql/parquet/parquet_table.ts"),
+    import("../sql_shell/parquet_location.ts"),
   ]);
   const isFile = file.saved !== null ||
     !file.isPipe && !file.name.startsWith("s3://") &&

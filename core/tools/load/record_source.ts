@@ -5,44 +5,35 @@ import {
   type Line,
   partOf,
   type ReadChunk,
-} from "../../core/tools/cli/formats/byte_scanner.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import {
-  lineEndsOf,
-  plainLineParser,
-} from "../../core/tools/cli/formats/line_record.ts";
-import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
-import { recordFromJson } from "../../core/tools/cli/formats/record_json.ts";
+} from "../cli/formats/byte_scanner.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { lineEndsOf, plainLineParser } from "../cli/formats/line_record.ts";
+import type { InputRecord } from "../cli/formats/printed_record.ts";
+import { recordFromJson } from "../cli/formats/record_json.ts";
 import {
   type BytesForm,
   type FormatPart,
   parseRecordFormat,
-} from "../../core/tools/cli/formats/record_format.ts";
-import { recordReader } from "../../core/tools/cli/formats/record_reader.ts";
-import { CompressError } from "../../core/platform/compress/compress_error.ts";
-import { unpacked } from "../../core/platform/compress/gunzip_chunks.ts";
-import { NO_HEADERS } from "../../core/platform/record/record.ts";
-import {
-  textStream,
-  withoutBinaryFile,
-} from "../../core/tools/cli/formats/text_stream.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
-import {
-  LineReader,
-  type RecordInputs,
-} from "../../core/tools/cli/formats/line_reader.ts";
-import type { TopicLimit } from "../../core/tools/records/bulk_producer.ts";
-import { inputLimit } from "../../core/tools/records/input_limit.ts";
-import { InputFile } from "./_input_files.ts";
-import type { RecordEncoder } from "./_record_encoder.ts";
+} from "../cli/formats/record_format.ts";
+import { recordReader } from "../cli/formats/record_reader.ts";
+import { CompressError } from "../../platform/compress/compress_error.ts";
+import { unpacked } from "../../platform/compress/gunzip_chunks.ts";
+import { NO_HEADERS } from "../../platform/record/record.ts";
+import { textStream, withoutBinaryFile } from "../cli/formats/text_stream.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import { InputPlace } from "../cli/formats/input_place.ts";
+import { LineReader, type RecordInputs } from "../cli/formats/line_reader.ts";
+import type { TopicLimit } from "../records/bulk_producer.ts";
+import { inputLimit } from "../records/input_limit.ts";
+import { InputFile } from "./input_files.ts";
+import type { RecordEncoder } from "./record_encoder.ts";
 import {
   isRowFormat,
   ROW_FORMATS,
   type RowFormat,
   type RowOptions,
-} from "./_row_formats.ts";
-import type { ReadRows } from "./_row_sources.ts";
+} from "./row_formats.ts";
+import type { ReadRows } from "./row_sources.ts";
 
 export interface SourceOptions extends Omit<RowOptions, "input" | "cellKinds"> {
   readonly input: "text" | "ndjson" | "kcat" | RowFormat;
@@ -156,12 +147,12 @@ export class RecordSources {
     const { input, message } = this.#options;
     if (!isRowFormat(input)) return null;
     if (!this.#rows.has(file)) {
-      const { openRows } = await import("./_row_sources.ts");
+      const { openRows } = await import("./row_sources.ts");
       const schema = input === "csv" || input === "tsv"
         ? this.encoder?.valueSchema
         : null;
       const cellKinds = schema
-        ? (await import("./_cell_kinds.ts")).cellKindsOf(schema, message)
+        ? (await import("./cell_kinds.ts")).cellKindsOf(schema, message)
         : undefined;
       const options = { ...this.#options, input, cellKinds };
       this.#rows.set(

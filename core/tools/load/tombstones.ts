@@ -1,28 +1,25 @@
 // Makes sure that a tombstone goes to the partition of its key. Clients hash keys differently,
 // and a tombstone in another partition deletes nothing.
 
-import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
+import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import {
   knownTopic,
   refresh,
   type Span,
   spansOf,
-} from "../../core/client/topic_lookups.ts";
-import { bytesEqual } from "../../core/platform/base/bytes.ts";
-import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
-import { MINUTE_MS } from "../../core/platform/base/units.ts";
-import { deniedTopics } from "../../core/tools/access/permissions.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { confirmHarms, type HarmFlags } from "../../core/tools/cli/harm.ts";
-import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { withAdminOf } from "../../core/tools/connection/connect.ts";
-import { CopySource } from "../../core/tools/copy/copy_source.ts";
-import {
-  describePartitioner,
-  testKeys,
-} from "../../core/tools/copy/source_partitioner.ts";
-import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
+} from "../../client/topic_lookups.ts";
+import { bytesEqual } from "../../platform/base/bytes.ts";
+import { mapConcurrently } from "../../platform/base/concurrency.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
+import { deniedTopics } from "../access/permissions.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { confirmHarms, type HarmFlags } from "../cli/harm.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import { withAdminOf } from "../connection/connect.ts";
+import { CopySource } from "../copy/copy_source.ts";
+import { describePartitioner, testKeys } from "../copy/source_partitioner.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
 
 /** Reading more takes long enough to need a note. */
 const QUIET_OFFSETS_MAX = 1_000_000;

@@ -1,33 +1,33 @@
 // Encodes JSON keys and values with registered schemas, or with a schema file.
 
-import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
-import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
-import { readText } from "../../core/tools/cli/read_text.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { SchemaError } from "../../core/processing/schemas/errors.ts";
-import { parseExactJson } from "../../core/processing/schemas/exact_json.ts";
-import { framed } from "../../core/processing/schemas/framing.ts";
-import { parseSchema } from "../../core/processing/schemas/parse_schema.ts";
-import { RegistryError } from "../../core/processing/schemas/registry/registry_rules.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
+import type { InputRecord } from "../cli/formats/printed_record.ts";
+import { readText } from "../cli/read_text.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { SchemaError } from "../../processing/schemas/errors.ts";
+import { parseExactJson } from "../../processing/schemas/exact_json.ts";
+import { framed } from "../../processing/schemas/framing.ts";
+import { parseSchema } from "../../processing/schemas/parse_schema.ts";
+import { RegistryError } from "../../processing/schemas/registry/registry_rules.ts";
 import {
   latestSchema,
   schemaById,
-} from "../../core/processing/schemas/registry/resolve.ts";
+} from "../../processing/schemas/registry/resolve.ts";
 import {
   NO_REFERENCES,
   type RegisteredSchema,
-} from "../../core/processing/schemas/store.ts";
+} from "../../processing/schemas/store.ts";
 import {
   kindOfFile,
   type RegistryFlags,
   sidesOf,
   withRegistry,
-} from "../../core/tools/registry/registry_access.ts";
-import type { RecordInputs } from "../../core/tools/cli/formats/line_reader.ts";
-import type { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
-import { newBytes } from "../../core/platform/base/new_bytes.ts";
+} from "../registry/registry_access.ts";
+import type { RecordInputs } from "../cli/formats/line_reader.ts";
+import type { InputPlace } from "../cli/formats/input_place.ts";
+import { newBytes } from "../../platform/base/new_bytes.ts";
 
 interface EncodeFlags extends RegistryFlags {
   readonly topic: string;

@@ -5,15 +5,15 @@
 import {
   outcomeOf,
   withUnknownOutcome,
-} from "../../core/platform/base/change_outcome.ts";
-import { CHANGE_ADVICE } from "../../core/client/change_advice.ts";
-import type { Producer } from "../../core/client/producer.ts";
+} from "../../platform/base/change_outcome.ts";
+import { CHANGE_ADVICE } from "../../client/change_advice.ts";
+import type { Producer } from "../../client/producer.ts";
 import {
   AbortableTransactionError,
   FatalTransactionError,
-} from "../../core/client/transactions/transaction_errors.ts";
-import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { SentRecords } from "./_sent_records.ts";
+} from "../../client/transactions/transaction_errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { SentRecords } from "./sent_records.ts";
 
 /** A transaction from its first record to its end. */
 interface OpenTransaction {

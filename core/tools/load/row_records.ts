@@ -1,9 +1,9 @@
 // Makes a record of a row's JSON object, with the key and the timestamp from its fields.
 
-import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
-import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
-import { NO_HEADERS } from "../../core/platform/record/record.ts";
-import { RecordError } from "../../core/processing/sql/formats/format.ts";
+import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { didYouMean } from "../../platform/config/did_you_mean.ts";
+import { NO_HEADERS } from "../../platform/record/record.ts";
+import { RecordError } from "../../processing/sql/formats/format.ts";
 import {
   eachField,
   isNull,
@@ -12,9 +12,9 @@ import {
   stringEnd,
   stringValue,
   valueEnd,
-} from "../../core/processing/values/json_scan.ts";
-import { readMoment } from "../../core/tools/cli/expressions/time_expression.ts";
-import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
+} from "../../processing/values/json_scan.ts";
+import { readMoment } from "../cli/expressions/time_expression.ts";
+import type { InputRecord } from "../cli/formats/printed_record.ts";
 
 export interface FieldFlags {
   readonly "key-field": string | undefined;

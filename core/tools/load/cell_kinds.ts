@@ -1,21 +1,18 @@
 // What a schema wants of the cells of a CSV file, which are all text.
 
-import { AvroSchema } from "../../core/processing/schemas/avro/avro.ts";
-import {
-  fieldsOf,
-  kindOf,
-} from "../../core/processing/schemas/avro/avro_types.ts";
-import { timeTypeOf } from "../../core/processing/schemas/avro/logical_types.ts";
-import { PLAIN_SCHEMA } from "../../core/processing/schemas/columns/language.ts";
-import { parseSchema } from "../../core/processing/schemas/parse_schema.ts";
-import type { RegisteredSchema } from "../../core/processing/schemas/store.ts";
-import { formatOfKind } from "../../core/processing/sql/formats/registry.ts";
+import { AvroSchema } from "../../processing/schemas/avro/avro.ts";
+import { fieldsOf, kindOf } from "../../processing/schemas/avro/avro_types.ts";
+import { timeTypeOf } from "../../processing/schemas/avro/logical_types.ts";
+import { PLAIN_SCHEMA } from "../../processing/schemas/columns/language.ts";
+import { parseSchema } from "../../processing/schemas/parse_schema.ts";
+import type { RegisteredSchema } from "../../processing/schemas/store.ts";
+import { formatOfKind } from "../../processing/sql/formats/registry.ts";
 import {
   isNumber,
   isTime,
   isTimeText,
-} from "../../core/processing/values/sql_type.ts";
-import type { CellKind, CellKinds } from "./_row_formats.ts";
+} from "../../processing/values/sql_type.ts";
+import type { CellKind, CellKinds } from "./row_formats.ts";
 
 /** @param messageName See `--message`. */
 export function cellKindsOf(

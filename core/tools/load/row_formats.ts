@@ -1,7 +1,7 @@
 // The formats of rows that `produce` reads, and what their readers have in common.
 
-import type { HarmFlags } from "../../core/tools/cli/harm.ts";
-import type { FieldFlags } from "./_row_records.ts";
+import type { HarmFlags } from "../cli/harm.ts";
+import type { FieldFlags } from "./row_records.ts";
 
 /** The formats of `kq sql`. Each row is the value of a record. */
 export const ROW_FORMATS = ["csv", "tsv", "jsonl", "json", "parquet"] as const;

@@ -1,17 +1,14 @@
 // Stops lines or ndjson before their first value, if that is a JSON object and the topic has a schema.
 // Sending lines needs only Write, so a user who cannot see the schemas is not stopped.
 
-import { SCHEMAS_TOPIC } from "../../core/processing/schemas/registry/registry.ts";
-import { deniedTopics } from "../../core/tools/access/permissions.ts";
-import {
-  BEFORE_CHANGE,
-  notChecked,
-} from "../../core/tools/cli/check_result.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { confirmHarms, type HarmFlags } from "../../core/tools/cli/harm.ts";
-import { withAdminOf } from "../../core/tools/connection/connect.ts";
-import { commandRegistryUrls } from "../../core/tools/connection/registry_urls.ts";
-import type { RegistryFlags } from "../../core/tools/registry/registry_access.ts";
+import { SCHEMAS_TOPIC } from "../../processing/schemas/registry/registry.ts";
+import { deniedTopics } from "../access/permissions.ts";
+import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { confirmHarms, type HarmFlags } from "../cli/harm.ts";
+import { withAdminOf } from "../connection/connect.ts";
+import { commandRegistryUrls } from "../connection/registry_urls.ts";
+import type { RegistryFlags } from "../registry/registry_access.ts";
 
 const OPENING_BRACE = 0x7b;
 
@@ -83,7 +80,7 @@ export class PlainJsonCheck {
       config,
     );
     if (urls === null && !await this.#mayReadSchemasTopic()) return false;
-    const { findSchema } = await import("./_record_encoder.ts");
+    const { findSchema } = await import("./record_encoder.ts");
     return await findSchema(context, config, this.#flags, subject) !== null;
   }
 

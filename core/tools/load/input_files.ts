@@ -1,22 +1,16 @@
 // The inputs of `produce`: files, which can be read twice, and pipes, which cannot.
 
-import { encodeHex } from "../../core/platform/base/bytes.ts";
-import {
-  fileChunks,
-  type ReadChunk,
-} from "../../core/platform/base/read_chunk.ts";
+import { encodeHex } from "../../platform/base/bytes.ts";
+import { fileChunks, type ReadChunk } from "../../platform/base/read_chunk.ts";
 import {
   type File,
   HostError,
   type ReadOnlyFile,
-} from "../../core/platform/host/host.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import {
-  pipeChunks,
-  stdinChunks,
-} from "../../core/tools/records/input_chunks.ts";
+} from "../../platform/host/host.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { pipeChunks, stdinChunks } from "../records/input_chunks.ts";
 
 export class InputFile {
   /** `null` for standard input. */

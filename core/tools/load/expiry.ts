@@ -1,17 +1,14 @@
 // Stops a load at the first record that the topic's retention would delete at once.
 
-import type { Admin } from "../../core/client/admin.ts";
-import { MINUTE_MS } from "../../core/platform/base/units.ts";
-import {
-  BEFORE_CHANGE,
-  notChecked,
-} from "../../core/tools/cli/check_result.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
-import { confirmHarms, type HarmFlags } from "../../core/tools/cli/harm.ts";
-import { withAdminOf } from "../../core/tools/connection/connect.ts";
-import { hasName } from "../../core/tools/inventory/read_errors.ts";
-import { configsToCheck } from "../../core/tools/topics/configs_to_check.ts";
+import type { Admin } from "../../client/admin.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
+import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { formatMoment } from "../cli/expressions/time_expression.ts";
+import { confirmHarms, type HarmFlags } from "../cli/harm.ts";
+import { withAdminOf } from "../connection/connect.ts";
+import { hasName } from "../inventory/read_errors.ts";
+import { configsToCheck } from "../topics/configs_to_check.ts";
 
 /** A younger record costs no lookup, so a pipe of live records needs no more than Write. */
 const AGE_MIN_MS = MINUTE_MS;
