@@ -28,7 +28,6 @@ import {
   type Lane,
 } from "../../core/tools/records/bounded_merge.ts";
 import type { Reading } from "../../core/tools/records/read_plan.ts";
-import type { RecordDecoder } from "../../core/tools/registry/record_decoder.ts";
 import type { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import { ChunkCursor } from "./_chunk_cursor.ts";
 import { isWithin, type TimeRange } from "./_time_range.ts";
@@ -51,7 +50,6 @@ interface Selection {
   readonly readings: readonly Reading[];
   readonly times: TimeRange | null;
   readonly search?: RecordSearch | null;
-  readonly decoder?: RecordDecoder | null;
 }
 
 /** What must be known to read a partition again. */
@@ -76,15 +74,13 @@ export class ByTime {
   readonly #open = new Map<string, Source>();
   /** These look ahead, and so their counts are not reported. */
   #search: RecordSearch | null;
-  readonly #decoder: RecordDecoder | null;
 
   constructor(consumer: Consumer, reader: RangeReader, selection: Selection) {
-    const { readings, search, decoder } = selection;
+    const { readings, search } = selection;
     this.#consumer = consumer;
     this.#reader = reader;
     this.#selection = selection;
     this.#search = search?.copy() ?? null;
-    this.#decoder = decoder?.copy() ?? null;
     this.#merge = new BoundedMerge(readings.length);
     this.#sources = this.#merge.lanes.map((lane) => {
       const reading = readings[lane.rank];
@@ -144,13 +140,14 @@ export class ByTime {
         continue;
       }
       const record = cursor.at(index);
-      const search = this.#search, decoder = this.#decoder;
+      const search = this.#search;
       if (search !== null) {
         try {
-          let shown = decoder === null ? record : decoder.decode(record);
-          if (shown instanceof Promise) shown = await shown;
-          const found = search.finds(record, shown, decoder?.omittedIn(record));
-          if (found === false || found !== true && !await found) {
+          const found = search.finds(record);
+          const isMiss = found === false || found !== true && !await found;
+          // An unread record counts only if the read reaches it, as below.
+          if (search.unreadCount > 0) this.#search = null;
+          else if (isMiss) {
             lane.add(offset, search.lastSizeBytes);
             missedBytes += search.lastSizeBytes;
             continue;

@@ -11,7 +11,7 @@ import {
   OUTPUT_FORMATS,
 } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { NUMBER_TYPES } from "../../core/tools/cli/formats/java_numbers.ts";
+import { contentFlags } from "../../core/tools/cli/args/content_flags.ts";
 import { searchFlags } from "../../core/tools/cli/args/search_flags.ts";
 import { parquetFlags } from "../../core/tools/cli/args/parquet_flags.ts";
 
@@ -187,16 +187,7 @@ export const FLAGS = {
     doc:
       "Decode Avro, Protobuf, JSON Schema or __consumer_offsets to JSON; auto decodes only schemas, and skips what it cannot decode; with none, a search compares the stored bytes",
   },
-  "key-type": {
-    kind: "choice",
-    of: NUMBER_TYPES,
-    doc: "Decode keys as numbers that Java's serializers wrote",
-  },
-  "value-type": {
-    kind: "choice",
-    of: NUMBER_TYPES,
-    doc: "The same for values",
-  },
+  ...contentFlags,
   "mark-decoded": {
     kind: "switch",
     doc:

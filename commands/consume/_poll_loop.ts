@@ -47,7 +47,7 @@ interface ReadingLoop {
   readonly times: TimeRange | null;
   /** Selects the records to print; without it, all are printed. */
   readonly search?: RecordSearch | null;
-  /** Applied before the search. */
+  /** Applied to the records that are printed. */
   readonly decoder?: RecordDecoder | null;
   /** Stops after this many records. */
   readonly countMax: number;
@@ -156,13 +156,17 @@ async function printAll(
     loop.readings.every(({ to }) => to < Infinity);
   if (hasFailed && printer.isAtomic) throw incomplete;
   await printer.end();
-  if (loop.search) context.note(loop.search.summary(countMax));
+  const { search } = loop;
+  search?.missingFieldWarnings().forEach((line) => context.note(line));
+  if (search) context.note(search.summary(countMax));
   const resumeValue = interrupted.aborted ? null : byTime?.resumeValue;
   if (resumeValue) {
     context.note(`more records follow; continue with --resume ${resumeValue}`);
   }
   await out.flush();
-  return exitCodeOfRead(context, incomplete, loop.allowsPartial);
+  const unread = search?.incomplete ?? null;
+  if (incomplete !== null && unread !== null) context.note(unread.message);
+  return exitCodeOfRead(context, incomplete ?? unread, loop.allowsPartial);
 }
 
 /** Reads new partitions from their start, since all that is in them is new. */
@@ -192,14 +196,13 @@ async function print(
       continue;
     }
     let printed = cursor.at(index);
-    const encoded = printed;
+    if (search) {
+      const found = search.finds(printed);
+      if (found === false || found !== true && !await found) continue;
+    }
     if (decoder) {
       const decoded = decoder.decode(printed);
       printed = decoded instanceof Promise ? await decoded : decoded;
-    }
-    if (search) {
-      const found = search.finds(encoded, printed, decoder?.omittedIn(encoded));
-      if (found === false || found !== true && !await found) continue;
     }
     const wait = printer.print(printed);
     if (wait !== undefined) await wait;

@@ -22,6 +22,7 @@ import { createProducer } from "../../core/client/producer.ts";
 import { Originals } from "./_originals.ts";
 import { Redrive } from "./_redrive.ts";
 import { RecordSearch } from "../../core/tools/registry/record_search.ts";
+import { contentFlags } from "../../core/tools/cli/args/content_flags.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 import { previewFlags } from "../../core/tools/cli/preview.ts";
@@ -94,6 +95,7 @@ export default command({
       doc:
         "With none, --where and --grep compare the stored bytes of records that have a schema",
     },
+    ...contentFlags,
     ...registryFlags,
     offset: {
       kind: "whole",
@@ -215,6 +217,9 @@ export default command({
       sources.close();
       await producer?.close();
       for (const line of redrive.unsent.lines()) context.fail(line);
+      search.missingFieldWarnings().forEach((line) => context.note(line));
+      const unread = search.incomplete;
+      if (unread !== null) context.fail(unread.message);
       // What was sent is printed after an error too.
       await printRows(context.out, flags.output, {
         columns: [

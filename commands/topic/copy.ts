@@ -10,6 +10,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
 import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
+import { contentFlags } from "../../core/tools/cli/args/content_flags.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
 import { searchFlags } from "../../core/tools/cli/args/search_flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
@@ -28,7 +29,7 @@ import {
   type Checkpoint,
   parseCheckpoint,
 } from "../../core/tools/copy/checkpoint.ts";
-import type { RecordFilter } from "../../core/tools/copy/copy_source.ts";
+import type { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import { copyTopic, RETRY_TIMEOUT_MS } from "./_copy_run.ts";
 import type { RepartitionRequest } from "./_copy_repartition.ts";
 import { COPY_PARTITIONER_NAMES } from "../../core/tools/copy/partitioners.ts";
@@ -73,6 +74,7 @@ const FLAGS = {
     doc:
       "What must have a schema; by default, filters decode whatever has one, and with none nothing. The original bytes are copied",
   },
+  ...contentFlags,
   ...registryFlags,
   "to-bootstrap-server": {
     kind: "text",
@@ -213,7 +215,7 @@ export default command({
     );
     const config = await clientConfig(context, flags);
     const targetConfig = await otherClusterOf(context, flags) ?? config;
-    const filter = await filterOf(context, config, flags, nowMs);
+    const search = await searchOf(context, config, flags, nowMs);
     // With a client for each side, fetches do not wait behind writes.
     await withAdminOf(
       context,
@@ -232,7 +234,7 @@ export default command({
             group: flags.group,
             config,
             targetConfig,
-            filter,
+            filter: search && ((record) => search.finds(record)),
             nowMs,
             repartition,
             resumed,
@@ -248,7 +250,12 @@ export default command({
             output: flags.output,
           });
         }),
-    );
+    ).finally(() => {
+      search?.missingFieldWarnings().forEach((line) => context.note(line));
+      // A resumed copy starts after these records, so an error must not hide them.
+      const unread = search?.incomplete;
+      if (unread) context.fail(unread.message);
+    });
   },
 });
 
@@ -311,17 +318,17 @@ async function otherClusterOf(
   });
 }
 
-async function filterOf(
+async function searchOf(
   context: CommandContext,
   config: ReadonlyMap<string, string>,
   flags: Flags,
   nowMs: number,
-): Promise<RecordFilter | null> {
+): Promise<RecordSearch | null> {
   if (flags.grep.length + flags.where.length === 0) {
     warnIgnored(
       context,
       flags,
-      ["decode", "schema-registry"],
+      ["decode", "key-type", "value-type", "schema-registry"],
       "without --grep or --where",
     );
     return null;
@@ -330,18 +337,5 @@ async function filterOf(
     "../../core/tools/registry/record_search.ts"
   );
   const patience = { limitMs: flags.timeout ?? RETRY_TIMEOUT_MS, hasEnd: true };
-  const search = new RecordSearch(flags, nowMs, { context, config, patience });
-  if ((flags.decode ?? "none") === "none") {
-    return (record) => search.finds(record);
-  }
-  const { RecordDecoder } = await import(
-    "../../core/tools/registry/record_decoder.ts"
-  );
-  const decoder = await RecordDecoder.open(context, config, flags, patience);
-  return async (record) =>
-    search.finds(
-      record,
-      await decoder.decode(record),
-      decoder.omittedIn(record),
-    );
+  return new RecordSearch(flags, nowMs, { context, config, patience });
 }

@@ -1,98 +1,117 @@
-// The record filter of `consume`, `topic copy` and `queue redrive`: selects records, and counts those
-// scanned. A key or value that a condition inspects is decoded first if it has a schema.
+// The record filter of `consume`, `topic copy`, `topic erase` and `queue redrive`: selects records,
+// and counts those that it has scanned and those that it could not read.
 
 import {
+  decodeUtf8,
   decodeUtf8Lossy,
-  encodeUtf8Pooled,
+  encodeUtf8,
 } from "../../platform/base/bytes.ts";
+import { counted } from "../../platform/base/counted.ts";
 import {
   FRAME_BYTES,
   likelySchemaId,
 } from "../../processing/schemas/framing.ts";
-import type { CommandContext } from "../cli/command.ts";
-import {
-  type PrintedRecord,
-  withContent,
-} from "../cli/formats/printed_record.ts";
+import { ExitCode } from "../cli/exit_code.ts";
 import { formatBytes } from "../cli/expressions/rate_expression.ts";
 import {
+  allOf,
   type Condition,
   parseCondition,
 } from "../cli/expressions/record_condition.ts";
 import {
-  type OmittedValue,
-  RecordFields,
-} from "../cli/formats/record_fields.ts";
+  decodePlain,
+  type Decoding,
+  encodePlain,
+  type Side,
+} from "../cli/formats/content_types.ts";
+import { isNumberType } from "../cli/formats/java_numbers.ts";
+import type { PrintedRecord } from "../cli/formats/printed_record.ts";
+import { type Doubt, RecordFields } from "../cli/formats/record_fields.ts";
 import { TextSearch } from "../cli/formats/text_search.ts";
-import type { RecordDecoder, RegistryPatience } from "./record_decoder.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
+import {
+  type ContentFlags,
+  decodeFailure,
+  type SchemaAccess,
+} from "./content_access.ts";
+import { TopicContents } from "./topic_contents.ts";
 
-type Side = "key" | "value";
-
-export interface SearchFlags {
+export interface SearchFlags extends ContentFlags {
   readonly grep: readonly string[];
   readonly where: readonly string[];
   readonly "max-scanned"?: number;
-  /** `none` compares the stored bytes. */
-  readonly decode?: string;
-  readonly "schema-registry"?: string;
-  readonly timeout?: number;
-  /** The search must miss no record: it tracks `missingFields`, and never advises `--decode none`. */
+  /** The search must miss no record, so it never advises `--decode none`. */
   readonly isStrict?: boolean;
+  /** Whether `finds` throws at the first record that it cannot read. Default: `isStrict`. */
+  readonly stopsAtUnread?: boolean;
 }
 
-/** How a search reaches the schema registry, once a record needs it. */
-export interface SchemaAccess {
-  readonly context: CommandContext;
-  readonly config: ReadonlyMap<string, string>;
-  readonly patience: RegistryPatience;
-}
-
-const QUOTE = 0x22;
 const BRACE = 0x7b;
+const LONG_BYTES = 8;
 
 export class RecordSearch {
   readonly #flags: SearchFlags;
   readonly #nowMs: number;
-  readonly #access: SchemaAccess;
-  readonly #conditions: readonly Condition[];
+  readonly #contents: TopicContents;
+  readonly #condition: Condition;
   /** Whether a condition depends on the content of the key, and of the value. */
-  readonly #decodesKeys: boolean;
-  readonly #decodesValues: boolean;
-  readonly #decoders = new Map<Side, RecordDecoder>();
+  readonly #inspects: Readonly<Record<Side, boolean>>;
   /** The ids of JSON Schemas, whose payloads are readable without a registry. */
   readonly #jsonIds = new Set<number>();
   /** The paths in the conditions that no record has had so far. */
-  readonly #unseen = new Map<string, Condition>();
+  #unseen = new Map<string, Condition>();
   readonly #scannedMax: number;
   #scannedCount = 0;
   #skippedCount = 0;
   #scannedBytes = 0;
   #foundCount = 0;
   #lastSizeBytes = 0;
+  #unread: { count: number; readonly first: string } | null = null;
 
-  /** @throws {UsageError} If a condition is invalid. */
-  constructor(flags: SearchFlags, nowMs: number, access: SchemaAccess) {
+  /**
+   * @param source The contents that the command already has, or how to look them up.
+   * @throws {UsageError} If a condition is invalid.
+   */
+  constructor(
+    flags: SearchFlags,
+    nowMs: number,
+    source: TopicContents | SchemaAccess,
+  ) {
     this.#flags = flags;
     this.#nowMs = nowMs;
-    this.#access = access;
+    this.#contents = source instanceof TopicContents
+      ? source
+      : new TopicContents(flags, source);
     this.#scannedMax = flags["max-scanned"] ?? Infinity;
     const inspected = new Set(flags.grep.length > 0 ? ["key", "value"] : []);
-    this.#conditions = [
-      ...flags.grep.map((text) => new TextSearch(text))
-        .map((text): Condition => (fields) => fields.mentions(text)),
+    this.#condition = allOf([
+      ...flags.grep.map((text): Condition => {
+        const search = new TextSearch(text);
+        return (fields) =>
+          fields.mentions(search) ||
+          (fields.mayHide("value", text) || fields.mayHide("key", text)
+            ? null
+            : false);
+      }),
       ...flags.where.map((text) =>
-        parseCondition(text, nowMs, inspected, this.#unseen)
+        parseCondition(text, nowMs, {
+          inspected,
+          paths: this.#unseen,
+          spell: (side, literal) => this.#spell(side, literal),
+        })
       ),
-    ];
-    if (!flags.isStrict) this.#unseen.clear();
-    if (flags.decode === "none") inspected.clear();
-    this.#decodesKeys = inspected.has("key");
-    this.#decodesValues = inspected.has("value");
+    ]);
+    this.#inspects = {
+      key: inspected.has("key"),
+      value: inspected.has("value"),
+    };
   }
 
-  /** The same search, with counts of its own. */
+  /** The same search, with counts of its own. A field that either has seen is not missing. */
   copy(): RecordSearch {
-    return new RecordSearch(this.#flags, this.#nowMs, this.#access);
+    const copy = new RecordSearch(this.#flags, this.#nowMs, this.#contents);
+    copy.#unseen = this.#unseen;
+    return copy;
   }
 
   /** How many more records the scan limit allows. */
@@ -105,9 +124,26 @@ export class RecordSearch {
     return this.leftCount <= 0;
   }
 
-  /** The fields that a condition names and no tested record has. Empty before the first record. */
+  /** The fields that a condition names and no tested record has. Empty before the first readable record. */
   get missingFields(): string[] {
-    return this.#scannedCount === 0 ? [] : [...this.#unseen.keys()];
+    return this.#scannedCount === this.unreadCount
+      ? []
+      : [...this.#unseen.keys()];
+  }
+
+  /** How many records may or may not match, because a comparison could not be made. */
+  get unreadCount(): number {
+    return this.#unread?.count ?? 0;
+  }
+
+  /** The error that counts the unread records, and names the flag to add; `null` if there are none. */
+  get incomplete(): ExitError | null {
+    return this.#unread && new ExitError(
+      ExitCode.FAILED,
+      `the result is incomplete: could not search ${
+        counted(this.#unread.count, "record")
+      }; ${this.#unread.first}`,
+    );
   }
 
   /** The size of the record that was tested last. */
@@ -127,137 +163,156 @@ export class RecordSearch {
   }
 
   /**
-   * Tests one more record.
+   * Tests one more stored record. One that cannot be compared is not found, and makes the search
+   * `incomplete`.
    *
-   * @param shown The record after the decoding that the user has asked for.
    * @returns A promise only if a schema must be fetched first.
-   * @throws {ExitError} If an inspected key or value has a schema, and cannot be decoded.
+   * @throws {ExitError} If the registry is unavailable.
    */
-  finds(
-    stored: PrintedRecord,
-    shown: PrintedRecord = stored,
-    omitted?: OmittedValue,
-  ): boolean | Promise<boolean> {
-    const side = this.#encodedSide(shown);
-    if (side !== null) return this.#decodeAndFind(side, stored, shown, omitted);
+  finds(record: PrintedRecord): boolean | Promise<boolean> {
+    const value = this.#decode(record, "value");
+    if (value instanceof Promise) return this.#retry(value, record, "value");
+    const key = this.#decode(record, "key");
+    if (key instanceof Promise) return this.#retry(key, record, "key");
+    const fields = new RecordFields(record, key, value);
     this.#scannedCount++;
-    this.#lastSizeBytes = (shown.key?.length ?? 0) + (shown.value?.length ?? 0);
-    this.#scannedBytes += this.#lastSizeBytes;
-    const fields = new RecordFields(
-      shown === stored ? shown : withPlainStrings(shown, stored),
-      omitted,
-    );
+    this.#scannedBytes += this.#lastSizeBytes = fields.sizeBytes;
     if (this.#unseen.size > 0) {
       for (const [path, isIn] of this.#unseen) {
         if (isIn(fields)) this.#unseen.delete(path);
       }
     }
-    for (const condition of this.#conditions) {
-      if (!condition(fields)) return false;
+    const isFound = this.#condition(fields);
+    if (isFound) this.#foundCount++;
+    if (isFound === null) {
+      this.#unread ??= {
+        count: 0,
+        first: this.#explain(record, fields.doubt!),
+      };
+      this.#unread.count++;
+      if (this.#flags.stopsAtUnread ?? this.#flags.isStrict) {
+        throw new ExitError(ExitCode.FAILED, this.#unread.first);
+      }
     }
-    this.#foundCount++;
-    return true;
-  }
-
-  #encodedSide(record: PrintedRecord): Side | null {
-    const side = this.#decodesValues && this.#isEncoded(record.value)
-      ? "value"
-      : this.#decodesKeys && this.#isEncoded(record.key)
-      ? "key"
-      : null;
-    // The records of Kafka's internal topics begin with a version, which looks like a schema id.
-    return side === null || record.topic.startsWith("__") ? null : side;
-  }
-
-  #isEncoded(bytes: Uint8Array | null): boolean {
-    const id = likelySchemaId(bytes);
-    if (id === null || this.#jsonIds.has(id)) return false;
-    if (!isJsonObject(bytes!.subarray(FRAME_BYTES))) return true;
-    this.#jsonIds.add(id);
-    return false;
-  }
-
-  #decodeAndFind(
-    side: Side,
-    stored: PrintedRecord,
-    shown: PrintedRecord,
-    omitted: OmittedValue | undefined,
-  ): boolean | Promise<boolean> {
-    const decoder = this.#decoders.get(side);
-    if (decoder === undefined) {
-      return this.#openDecoder(side).then(() =>
-        this.finds(stored, shown, omitted)
-      );
-    }
-    const own = decoder.omittedIn(shown);
-    const find = (decoded: PrintedRecord) =>
-      this.finds(
-        stored,
-        decoded,
-        (each, path) => (each === side ? own : omitted)?.(each, path),
-      );
-    const decoded = decoder.decode(shown);
-    return decoded instanceof Promise ? decoded.then(find) : find(decoded);
-  }
-
-  async #openDecoder(side: Side): Promise<void> {
-    const { RecordDecoder } = await import("./record_decoder.ts");
-    const { context, config, patience } = this.#access;
-    const { "schema-registry": url, timeout, isStrict } = this.#flags;
-    const otherwise = isStrict
-      ? "check that this user has Read on the topic _schemas"
-      : "--decode none to compare the stored bytes";
-    this.#decoders.set(
-      side,
-      await RecordDecoder.open(context, config, {
-        "schema-registry": url,
-        timeout,
-        decode: side,
-        advice:
-          `the search needs its schema: pass --schema-registry URL, or ${otherwise}`,
-      }, patience),
-    );
+    return isFound === true;
   }
 
   /** @param foundMax The limit on the number of matches. */
   summary(foundMax: number): string {
-    const count = this.#scannedCount;
     const limit = this.#foundCount >= foundMax
       ? "--max-messages"
       : this.isSpent
       ? "--max-scanned"
       : null;
-    return `found ${this.#foundCount} in ${count} record${
-      count === 1 ? "" : "s"
-    } ` +
-      `(${formatBytes(this.#scannedBytes)})` +
+    return `found ${this.#foundCount} in ${
+      counted(this.#scannedCount, "record")
+    } (${formatBytes(this.#scannedBytes)})` +
       (limit === null ? "" : `; stopped at ${limit}, there may be more`);
+  }
+
+  /** A warning for each field that no record has. */
+  missingFieldWarnings(): string[] {
+    return this.missingFields.map((field) =>
+      `warning: no searched record has the field ${field}; ${
+        this.#flags.decode === "none"
+          ? "--decode none hides the fields of records with a schema"
+          : "check its spelling"
+      }`
+    );
+  }
+
+  #decode(record: PrintedRecord, side: Side): Decoding | Promise<Decoding> {
+    if (!this.#inspects[side]) return null;
+    const bytes = record[side];
+    if (this.#contents.declared[side] === undefined) {
+      if (bytes?.[0] !== 0) return null;
+      const id = likelySchemaId(bytes), payload = bytes.subarray(FRAME_BYTES);
+      if (
+        id !== null && payload[0] === BRACE && bytes.length !== LONG_BYTES &&
+        (this.#jsonIds.has(id) || isJson(payload))
+      ) {
+        this.#jsonIds.add(id);
+        return { type: "schema", bytes: payload };
+      }
+    }
+    return this.#contents.decode(record, side);
+  }
+
+  async #retry(
+    lookup: Promise<unknown>,
+    record: PrintedRecord,
+    side: Side,
+  ): Promise<boolean> {
+    await lookup.catch((error) => {
+      if (error instanceof ExitError && error.message !== "") {
+        error.message += `; ${this.#schemaAdvice(side)}`;
+      }
+      throw error;
+    });
+    return await this.finds(record);
+  }
+
+  /** A literal as a decoded key or value spells it, such as `1.0` for the double `1`. */
+  #spell(side: Side, literal: string): string | null {
+    const type = this.#contents.declared[side];
+    if (type === undefined || type !== "hex" && !isNumberType(type)) {
+      return null;
+    }
+    try {
+      return decodeUtf8(
+        decodePlain(encodePlain(encodeUtf8(literal), type), type),
+      );
+    } catch (error) {
+      throw new UsageError(
+        `cannot compare ${literal} with a ${side} of --${side}-type ${type}: ${
+          (error as Error).message
+        }`,
+      );
+    }
+  }
+
+  #explain(record: PrintedRecord, { side, cause }: Doubt): string {
+    const { topic, partition, offset } = record;
+    const place = `the ${side} of ${topic}:${partition} at offset ${offset}`;
+    if (cause === "has fields") {
+      return `${place} has fields: compare one of them, as in --where '${side}.id == 42'`;
+    }
+    if (cause !== "binary") {
+      const isDeclared = this.#contents.declared[side] !== undefined;
+      return decodeFailure(record, side, cause.problem) +
+        (isDeclared ? "" : `; ${this.#schemaAdvice(side)}`);
+    }
+    const bytes = record[side]!;
+    const types = [
+      ...NUMBERS_BY_SIZE[bytes.length] ?? [],
+      ...likelySchemaId(bytes) === null ? [] : ["schema"],
+      "hex",
+    ];
+    return `${place} is not text: pass --${side}-type ${
+      types.join(", ")
+    } or bytes`;
+  }
+
+  #schemaAdvice(side: Side): string {
+    return `the search needs its schema: pass --schema-registry URL, or ${
+      this.#flags.isStrict
+        ? "check that this user has Read on the topic _schemas"
+        : "--decode none to compare the stored bytes"
+    }; if it has no schema, pass --${side}-type`;
   }
 }
 
-function isJsonObject(bytes: Uint8Array): boolean {
-  if (bytes[0] !== BRACE) return false;
+const NUMBERS_BY_SIZE: Readonly<Record<number, readonly string[]>> = {
+  8: ["long", "double"],
+  4: ["int32", "float"],
+  2: ["int16"],
+};
+
+function isJson(bytes: Uint8Array): boolean {
   try {
     JSON.parse(decodeUtf8Lossy(bytes));
     return true;
   } catch {
     return false;
   }
-}
-
-/** A schema of a single string decodes to `"ada"`, which must match `key == ada`. */
-function withPlainStrings(
-  decoded: PrintedRecord,
-  stored: PrintedRecord,
-): PrintedRecord {
-  if (decoded.key?.[0] !== QUOTE && decoded.value?.[0] !== QUOTE) {
-    return decoded;
-  }
-  const plain = (side: Side): Uint8Array | null => {
-    const bytes = decoded[side];
-    return bytes?.[0] === QUOTE && stored[side]?.[0] === 0
-      ? encodeUtf8Pooled(JSON.parse(decodeUtf8Lossy(bytes)))
-      : bytes;
-  };
-  return withContent(decoded, plain("key"), plain("value"));
 }

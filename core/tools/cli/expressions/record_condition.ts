@@ -10,8 +10,16 @@
 //
 // A field alone tests for its presence. A missing field matches no comparison except
 // `!=`. `contains` finds a text as `--grep` does; in an array, it finds a whole item.
+//
+// A comparison with a key or value that cannot be read is neither true nor false, and combines as
+// NULL does in SQL.
 
 import { didYouMean } from "../../../platform/config/did_you_mean.ts";
+import {
+  exactJsonText,
+  parseExactJson,
+} from "../../../processing/schemas/exact_json.ts";
+import type { Side } from "../formats/content_types.ts";
 import { momentOf } from "./offset_expression.ts";
 import {
   exactNumber,
@@ -21,7 +29,17 @@ import {
 import { TextSearch } from "../formats/text_search.ts";
 import { UsageError } from "../usage_error.ts";
 
-export type Condition = (record: RecordFields) => boolean;
+/** Returns `null` if a comparison that decides the result cannot be made. */
+export type Condition = (record: RecordFields) => boolean | null;
+
+export interface ConditionOptions {
+  /** Gets the fields whose content matters, and not only whether they are null. */
+  readonly inspected?: Set<string>;
+  /** Gets each path such as `value.id`, with the test of whether a record has it. */
+  readonly paths?: Map<string, Condition>;
+  /** The only text that a whole key or value can have if it equals a literal; `null` if its type does not say. */
+  readonly spell?: (side: Side, literal: string) => string | null;
+}
 
 /** A literal's source text and its value. */
 interface Literal {
@@ -53,13 +71,47 @@ const NUMBER_WITH_COMMA = /^-?\d[\d.]*,[\d.,]*\d$/;
 export function parseCondition(
   text: string,
   nowMs: number,
-  inspected: Set<string> = new Set(),
-  paths: Map<string, Condition> = new Map(),
+  options: ConditionOptions = {},
 ): Condition {
   if (text.length > LENGTH_MAX) {
     throw new UsageError(`--where: expected ${LENGTH_MAX} characters at most`);
   }
-  return new Parser(text, nowMs, inspected, paths).whole();
+  return new Parser(text, nowMs, options).whole();
+}
+
+export function allOf(parts: readonly Condition[]): Condition {
+  return combined(parts, false);
+}
+
+/** @param decisive The result of one part that is the result of all. */
+function combined(parts: readonly Condition[], decisive: boolean): Condition {
+  return parts.length === 1 ? parts[0] : (record) => {
+    let result: boolean | null = !decisive;
+    for (const part of parts) {
+      const holds = part(record);
+      if (holds === decisive) return decisive;
+      if (holds === null) result = null;
+    }
+    return result;
+  };
+}
+
+function negated(condition: Condition): Condition {
+  return (record) => {
+    const holds = condition(record);
+    return holds === null ? null : !holds;
+  };
+}
+
+/** The text of a JSON object or array, with sorted fields and no spaces; `null` for any other text. */
+function normalJson(text: string): string | null {
+  try {
+    return /^\s*[[{]/.test(text)
+      ? exactJsonText(parseExactJson(text), true)
+      : null;
+  } catch {
+    return null;
+  }
 }
 
 /** Negative, 0 or positive; NaN if the two cannot be compared. A string may be compared as a number. */
@@ -123,8 +175,7 @@ class Parser {
   constructor(
     private readonly text: string,
     private readonly nowMs: number,
-    private readonly inspected: Set<string>,
-    private readonly paths: Map<string, Condition>,
+    private readonly options: ConditionOptions,
   ) {}
 
   whole(): Condition {
@@ -136,20 +187,17 @@ class Parser {
   #any(): Condition {
     const parts = [this.#all()];
     while (this.#take(/or\b|\|\|/iy)) parts.push(this.#all());
-    return (record) => parts.some((part) => part(record));
+    return combined(parts, true);
   }
 
   #all(): Condition {
     const parts = [this.#one()];
     while (this.#take(/and\b|&&/iy)) parts.push(this.#one());
-    return (record) => parts.every((part) => part(record));
+    return allOf(parts);
   }
 
   #one(): Condition {
-    if (this.#take(/not\b|!/iy)) {
-      const inner = this.#one();
-      return (record) => !inner(record);
-    }
+    if (this.#take(/not\b|!/iy)) return negated(this.#one());
     if (!this.#take(/\(/y)) return this.#comparison();
     const inner = this.#any();
     this.#need(/\)/y, ")");
@@ -158,19 +206,23 @@ class Parser {
 
   #comparison(): Condition {
     const { field, path } = this.#field();
+    const { inspected, paths, spell } = this.options;
+    const side = field === "key" || field === "value" ? field : null;
     const operator = this.#take(/[=!<>]=|[=<>]|contains\b/iy)?.toLowerCase();
     if (path.length > 0) {
-      this.inspected.add(field);
-      this.paths.set(
+      inspected?.add(field);
+      paths?.set(
         [field, ...path].join("."),
         (record) => record.atOrOmitted(field, path).length > 0,
       );
     }
     if (operator === undefined) {
-      return (record) => record.at(field, path).some((found) => found !== null);
+      return (record) =>
+        record.at(field, path).some((found) => found !== null) ||
+        (side && path.length > 0 && record.isUnreadable(side) ? null : false);
     }
     const literal = this.#literal(field === "timestamp");
-    if (literal.value !== null) this.inspected.add(field);
+    if (literal.value !== null) inspected?.add(field);
     const mayBeNumber = operator in COMPARISONS ||
       (operator !== "contains" && path.length > (field === "header" ? 1 : 0));
     if (
@@ -186,10 +238,32 @@ class Parser {
         (field === "key" || field === "header"
           ? isIdentical
           : isEquivalentTo(literal));
-    const wanted = operator !== "!=";
-    return (record) =>
-      record.atOrOmitted(field, path).some((found) => fits(found, literal)) ===
-        wanted;
+    const matches = (record: RecordFields) =>
+      record.atOrOmitted(field, path).some((found) => fits(found, literal));
+    let condition: Condition;
+    if (side === null || path.length === 0 && literal.value === null) {
+      condition = (record) => matches(record);
+    } else if (path.length > 0) {
+      condition = (record) =>
+        matches(record) || (record.isUnreadable(side) ? null : false);
+    } else if (operator === "contains") {
+      condition = (record) =>
+        matches(record) || (record.mayHide(side, literal.text) ? null : false);
+    } else {
+      const isOrder = operator in COMPARISONS;
+      const text = isOrder ? null : spell?.(side, literal.text) ?? null;
+      const json = isOrder ? null : normalJson(literal.text);
+      condition = (record) => {
+        if (record.isUnreadable(side)) return null;
+        if (text !== null) return record.at(side, path)[0] === text;
+        if (!record.hasFields(side)) return matches(record);
+        if (json !== null) {
+          return normalJson(record.at(side, path)[0] as string) === json;
+        }
+        return record.doubts(side, "has fields") && null;
+      };
+    }
+    return operator === "!=" ? negated(condition) : condition;
   }
 
   #field() {

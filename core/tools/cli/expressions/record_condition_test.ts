@@ -9,7 +9,7 @@ const NOW_MS = Date.UTC(2026, 4, 1, 12);
 const ORDER =
   '{"order":{"id":7,"sum":12.5,"big":9007199254740993,"zip":"01067","paid":true,"note":null},"tags":["a",2],"a.b":"größer"}';
 
-function holds(text: string, value: string | null = ORDER): boolean {
+function holds(text: string, value: string | null = ORDER): boolean | null {
   return parseCondition(text, NOW_MS)(
     new RecordFields({
       topic: "t",

@@ -1,7 +1,18 @@
 // The record fields that a filter inspects, decoded lazily.
 
-import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
-import type { PrintedRecord } from "./printed_record.ts";
+import {
+  decodeUtf8Lossy,
+  encodeUtf8Pooled,
+} from "../../../platform/base/bytes.ts";
+import {
+  type Decoded,
+  type Decoding,
+  hasNumberSize,
+  isBinary,
+  type Side,
+  type Undecodable,
+} from "./content_types.ts";
+import { type PrintedRecord, withContent } from "./printed_record.ts";
 import type { TextSearch } from "./text_search.ts";
 
 export const FIELDS = [
@@ -16,11 +27,13 @@ export const FIELDS = [
 /** The prefix that schema registry serializers write: a zero byte and the schema id. */
 const SCHEMA_ID_BYTES = 5;
 
-/** The value of a field that decoding leaves out, such as a zero in Protobuf; `undefined` if there is none. */
-export type OmittedValue = (
-  side: "key" | "value",
-  path: readonly string[],
-) => unknown;
+const [QUOTE, BRACKET, BRACE] = [0x22, 0x5b, 0x7b];
+
+/** Why a comparison cannot be made. */
+export interface Doubt {
+  readonly side: Side;
+  readonly cause: Undecodable | "binary" | "has fields";
+}
 
 export class RecordFields {
   /** The bytes that were parsed last, and their JSON. */
@@ -30,10 +43,28 @@ export class RecordFields {
   /** Whether the long integers of the document are known to have all their digits. */
   #isExact = false;
 
+  readonly #decodings: Readonly<Record<Side, Decoding>>;
+  /** With the decoded key and value. */
+  private readonly record: PrintedRecord;
+  /** Of the last comparison that could not be made. */
+  doubt: Doubt | null = null;
+
   constructor(
-    private readonly record: PrintedRecord,
-    private readonly omitted?: OmittedValue,
-  ) {}
+    stored: PrintedRecord,
+    key: Decoding = null,
+    value: Decoding = null,
+  ) {
+    this.#decodings = { key, value };
+    this.record = key === null && value === null ? stored : withContent(
+      stored,
+      comparedBytes(stored.key, key),
+      comparedBytes(stored.value, value),
+    );
+  }
+
+  get sizeBytes(): number {
+    return (this.record.key?.length ?? 0) + (this.record.value?.length ?? 0);
+  }
 
   /**
    * The values at a path: none, one, or one for each header of that name. Bytes are read
@@ -62,7 +93,7 @@ export class RecordFields {
   ): unknown[] {
     const found = this.at(field, path);
     if (found.length > 0 || field !== "key" && field !== "value") return found;
-    const value = this.omitted?.(field, path);
+    const value = (this.#decodings[field] as Decoded | null)?.omitted?.(path);
     return value !== undefined && this.at(field, path.slice(0, -1)).length > 0
       ? [value]
       : found;
@@ -71,6 +102,40 @@ export class RecordFields {
   /** Whether the key, the value or a header contains a text. */
   mentions(search: TextSearch): boolean {
     return search.isIn(this.record);
+  }
+
+  /** Whether a key or value cannot be compared. If so, `doubt` has the reason. */
+  isUnreadable(side: Side): boolean {
+    const decoding = this.#decodings[side], bytes = this.record[side];
+    if (decoding !== null) {
+      return decoding.problem !== undefined && this.doubts(side, decoding);
+    }
+    // Bytes that have been parsed as JSON are text.
+    const isJson = bytes === this.#parsed && this.#document !== null;
+    return bytes !== null && !isJson && isBinary(bytes) &&
+      this.doubts(side, "binary");
+  }
+
+  /** Whether a key or value may contain a text that its bytes do not show: it has a schema, or may be that number. */
+  mayHide(side: Side, text: string): boolean {
+    const bytes = this.record[side];
+    const isEncoded = this.#decodings[side] !== null ||
+      bytes !== null && (hasNumberSize(bytes) || bytes[0] === 0) &&
+        /^-?[\d.]*\d$/.test(text);
+    return isEncoded && this.isUnreadable(side);
+  }
+
+  /** Whether a flag or a schema declares a key or value to be JSON, and it is an object or an array. */
+  hasFields(side: Side): boolean {
+    const { type, bytes } = this.#decodings[side] as Decoded | null ?? {};
+    return (type === "schema" || type === "json") &&
+      (bytes![0] === BRACE || bytes![0] === BRACKET);
+  }
+
+  /** Notes why a comparison cannot be made. */
+  doubts(side: Side, cause: Doubt["cause"]): true {
+    this.doubt = { side, cause };
+    return true;
   }
 
   #inside(bytes: Uint8Array | null, path: readonly string[]): unknown[] {
@@ -93,6 +158,18 @@ export class RecordFields {
     this.#isExact = true;
     return follow(this.#document, path);
   }
+}
+
+/** A schema of a single string decodes to `"ada"`, which must match `key == ada`. */
+function comparedBytes(
+  stored: Uint8Array | null,
+  decoding: Decoding,
+): Uint8Array | null {
+  if (decoding === null || decoding.problem !== undefined) return stored;
+  const { type, bytes } = decoding;
+  return bytes[0] === QUOTE && (type === "schema" || type === "json")
+    ? encodeUtf8Pooled(JSON.parse(decodeUtf8Lossy(bytes)))
+    : bytes;
 }
 
 /** Parses a JSON number, keeping integers exact; `null` if the text is not a number. */
