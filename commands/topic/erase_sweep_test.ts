@@ -62,6 +62,10 @@ class Trial {
       }
       if (first.exitCode !== 0) {
         await this.#untilInSync();
+        // An erasure that is half done never looks finished.
+        const [{ epoch } = { epoch: 0 }] =
+          (await world.erasures("t")).partitions;
+        if (epoch > 0 && epoch % 2 === 0) deepEqual(world.secretFiles(), []);
         await world.kq(ERASE);
       }
       deepEqual(world.secretFiles(), []);
@@ -174,6 +178,17 @@ class Trial {
       );
     }
     deepEqual(world.secretFiles(), []);
+    const erasures = await world.erasures("t");
+    const [{ topicId }] = erasures.partitions;
+    deepEqual(
+      erasures.erasedSince(topicId, 0, erasures.epochOf(topicId, 0)),
+      [],
+    );
+    const spans = erasures.erasedSince(topicId, 0, 0);
+    // Compaction may have removed a secret before the search.
+    for (const { offset } of this.#isCompacted ? [] : all.filter(isSecret)) {
+      ok(spans.some(({ start, end }) => start <= offset && offset < end));
+    }
     await world.kq("cluster verify t");
     equal(await world.kq("cluster losses -o json"), "[]\n");
   }

@@ -443,6 +443,7 @@ export const newerRequests: readonly AccessRequest[] = [
     readEndOffset: 0,
     keys: [],
   }),
+  request("DescribeErasures", 0, { topics: ["secret"], isCached: true }),
   request("PauseCommits", 0, { durationMs: 0 }),
   request("PrepareRestore", 0, { topics: [], durationMs: 0 }),
   request("ReportBackup", 0, { alertAfterMs: 0 }),

@@ -83,6 +83,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
     needs: "",
     note: "for the user's own tokens, after authentication",
   },
+  DescribeErasures: { needs: "Describe Topic" },
   DescribeEvents: {
     needs: "",
     note: "each event needs [its own permission](events.md)",

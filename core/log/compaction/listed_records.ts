@@ -69,6 +69,17 @@ export class ListedRecords {
       : null;
   }
 
+  /** The listed offsets as ascending ranges, whose ends are exclusive. */
+  ranges(): [start: number, end: number][] {
+    const ranges: [number, number][] = [];
+    for (let index = 0; index < this.count; index++) {
+      const offset = this.#offsetAt(index), last = ranges.at(-1);
+      if (last?.[1] === offset) last[1]++;
+      else ranges.push([offset, offset + 1]);
+    }
+    return ranges;
+  }
+
   /** A copy of the entries from `start` on and before `end`. */
   between(start: number, end: number): Uint8Array {
     const [from, to] = [this.#indexOf(start), this.#indexOf(end)];

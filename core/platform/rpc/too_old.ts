@@ -74,6 +74,7 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
   PurgeDeletedTopics: "purge deleted topics",
   EraseRecords: "erase records",
   AppendErasureTombstones: "erase records",
+  DescribeErasures: "describe erasures",
   PurgeSetAsideLogs: "delete logs that are set aside",
   ReadMbeans: "report its metrics to a client",
   MirrorPartitions: "keep the offsets of a mirror's records",

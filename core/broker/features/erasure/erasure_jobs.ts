@@ -1,5 +1,6 @@
 // The erasures of one broker. They run one at a time, and outlive the request that starts them.
 // A job keeps no state on disk: after a restart, the command finds what is left and starts another.
+// The ledger only tells the owners of copies that an erasure has begun, and that it has ended.
 
 import { isCompacted } from "../../../log/compaction/cleaner_schedule.ts";
 import type { RunOptions } from "../../../log/compaction/cleaner_run.ts";
@@ -25,9 +26,11 @@ import type { Infer } from "../../../platform/wire/kafka/schema.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import type { BrokerView } from "../../api/broker.ts";
 import { isTiered } from "../../common/remote_logs.ts";
+import { beginErasure, endErasure, joinRanges } from "./erasure_history.ts";
+import type { ErasedPartition, ErasureLedger } from "./erasure_ledger.ts";
 
 type Broker = BrokerView<
-  "partitions" | "logDirs" | "tiered" | "fetchPositions"
+  "cluster" | "partitions" | "logDirs" | "tiered" | "fetchPositions"
 >;
 type Request = Infer<typeof eraseRecordsRequest>;
 type Response = Infer<typeof eraseRecordsResponse>;
@@ -41,6 +44,7 @@ const START_WAIT_MS = 5000;
 const MIRROR_CLIENT_ID = "kq-mirror";
 
 export class ErasureJobs {
+  readonly ledger: ErasureLedger;
   readonly #broker: Broker;
   readonly #worker: CleanerWorker;
   readonly #queue = new Serial();
@@ -52,7 +56,8 @@ export class ErasureJobs {
   readonly #timers = new Set<() => void>();
   #isStopped = false;
 
-  constructor(broker: Broker) {
+  constructor(broker: Broker, ledger: ErasureLedger) {
+    this.ledger = ledger;
     this.#broker = broker;
     this.#worker = new CleanerWorker(broker.host, broker.logger);
   }
@@ -60,6 +65,7 @@ export class ErasureJobs {
   /** A job in progress ends when its log is closed. */
   stop(): void {
     this.#isStopped = true;
+    this.ledger.stop();
     for (const cancel of this.#timers) cancel();
     this.#worker.close();
   }
@@ -137,14 +143,47 @@ export class ErasureJobs {
         `a replica of ${topic} is moving to another log directory`,
       );
     }
+    if (request.isRecheck) await this.#recordEnd(request, results);
     return results;
+  }
+
+  /** Runs before the replica changes. */
+  async #recordBegin(
+    place: ErasedPartition,
+    log: PartitionLog,
+    listed: ListedRecords,
+  ): Promise<void> {
+    const ranges = joinRanges(listed.ranges());
+    // A copy may have older values of the keys, which compaction has removed here.
+    if (isCompacted(log)) ranges.push([0, ranges.at(-1)![1]]);
+    const { brokerId } = this.#broker.cluster;
+    await this.ledger.change(
+      place,
+      (history) => beginErasure(history, brokerId, ranges),
+    );
+  }
+
+  /** The command rechecks only after every broker has erased. */
+  async #recordEnd(
+    { topic, topicId }: Request,
+    results: readonly Result[],
+  ): Promise<void> {
+    const { brokerId, image } = this.#broker.cluster;
+    for (const { partitionIndex: partition, recordCount } of results) {
+      const replicas = image.topics.get(topic)?.partitions[partition]?.replicas;
+      if (recordCount > 0 || replicas === undefined) continue;
+      await this.ledger.change(
+        { topic, topicId, partition },
+        (history) => endErasure(history, brokerId, replicas),
+      );
+    }
   }
 
   async #erase(
     partition: Partition,
     log: PartitionLog,
     wanted: Request["partitions"][number],
-    { validateOnly, isRecheck }: Request,
+    { topic, topicId, validateOnly, isRecheck }: Request,
   ): Promise<Result> {
     const { partitionIndex, beforeOffset } = wanted;
     const listed = new ListedRecords(wanted.listed);
@@ -163,6 +202,10 @@ export class ErasureJobs {
         ? await this.#broker.tiered.purgedSegmentEndOffset(partition, log)
         : null;
     await this.#awaitStart(log, beforeOffset);
+    if (!validateOnly && listed.count > 0) {
+      const place = { topic, topicId, partition: partitionIndex };
+      await this.#recordBegin(place, log, listed);
+    }
     const counts = validateOnly && listed.count === 0 && beforeOffset <= 0
       ? []
       : await log.compaction.erase(

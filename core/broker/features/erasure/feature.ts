@@ -1,9 +1,12 @@
 // Erasing single records: the two APIs of `kq topic erase`. Both need Read and Delete on the topic.
+// A third API tells the readers of a topic about its erasures.
 
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   appendErasureTombstonesRequest,
   appendErasureTombstonesResponse,
+  describeErasuresRequest,
+  describeErasuresResponse,
   eraseRecordsRequest,
   eraseRecordsResponse,
 } from "../../../platform/wire/kafka/messages/erasure.ts";
@@ -11,6 +14,7 @@ import { isInternalTopic } from "../../../replication/metadata/topic_name.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
 import { ErasureJobs } from "./erasure_jobs.ts";
+import { ErasureLedger } from "./erasure_ledger.ts";
 import { appendTombstones } from "./tombstones.ts";
 
 const OK = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null };
@@ -57,10 +61,37 @@ const appendErasureTombstones = serve(
   },
 );
 
+const describeErasures = serve(
+  describeErasuresRequest,
+  describeErasuresResponse,
+  {
+    versions: [0, 0],
+    requires: "each",
+    handle: async (
+      { topics, isCached },
+      { broker, authorizer }: HandlerContext<"features">,
+    ) => {
+      for (const topic of topics) authorizer.need("Describe", "Topic", topic);
+      const { ledger } = broker.features.get(ErasureJobs);
+      const partitions = (await ledger.list(topics, isCached)).map((entry) => ({
+        ...entry,
+        ranges: isCached
+          ? []
+          : entry.erasures.flatMap(({ epoch, ranges }) =>
+            ranges.map(([start, end]) => ({ epoch, start, end }))
+          ),
+      }));
+      return { ...OK, partitions };
+    },
+    failure: (failure) => ({ ...OK, ...failure, partitions: [] }),
+  },
+);
+
 export const erasureFeature: BrokerFeature = {
-  apis: [eraseRecords, appendErasureTombstones],
-  start: ({ broker }) => {
-    const jobs = new ErasureJobs(broker);
+  apis: [eraseRecords, appendErasureTombstones, describeErasures],
+  start: ({ broker, session }) => {
+    const ledger = new ErasureLedger(session, broker.host.clock);
+    const jobs = new ErasureJobs(broker, ledger);
     return { service: jobs, stop: () => jobs.stop() };
   },
 };

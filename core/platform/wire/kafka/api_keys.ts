@@ -139,6 +139,7 @@ export const apiRows = {
   PurgeSetAsideLogs: { key: 15013, kind: "change", flexibleSince: 0, versions: [0, 0], versions39: null },
   EraseRecords: { key: 15014, kind: "change", flexibleSince: 0, versions: [0, 0], versions39: null },
   AppendErasureTombstones: { key: 15015, kind: "change", flexibleSince: 0, versions: [0, 0], versions39: null },
+  DescribeErasures: { key: 15016, kind: "other", flexibleSince: 0, versions: [0, 0], versions39: null },
   DescribeReplicaLogs: { key: 15020, kind: "other", flexibleSince: 0, versions: [0, 0], versions39: null },
   PeerHeartbeat: { key: 15021, kind: "other", flexibleSince: 0, versions: [0, 0], versions39: null },
   ReconcileLogs: { key: 15022, kind: "other", flexibleSince: 0, versions: [0, 0], versions39: null },

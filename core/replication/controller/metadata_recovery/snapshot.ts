@@ -31,7 +31,7 @@ import { find } from "./history.ts";
 export interface MetadataSnapshot {
   /** By name. */
   readonly topics: ReadonlyMap<string, SavedTopic>;
-  /** Text by path: settings, users, quotas, ACLs, delegation tokens, tombstones and losses. */
+  /** Text by path: settings, users, quotas, ACLs, delegation tokens, tombstones, losses and erasures. */
   readonly znodes: ReadonlyMap<string, string>;
   readonly controllerEpoch: number;
   /** The highest producer id that was allocated; -1 if none was. */
@@ -52,6 +52,9 @@ export const KRAFT_ORIGIN = `${KQ_ROOT}/kraft`;
 /** See `integrity/loss_znodes.ts`. */
 export const LOSSES = `${KQ_ROOT}/losses`;
 
+/** See `core/broker/features/erasure/erasure_ledger.ts`. */
+export const ERASURES = `${KQ_ROOT}/erasures`;
+
 /** Everything in a snapshot besides the topics and the controller epoch. */
 export const SNAPSHOT_TREES: readonly CachedTree[] = [
   { path: "/config", depth: 4, except: ["/config/topics", CONFIG_CHANGES] },
@@ -64,6 +67,7 @@ export const SNAPSHOT_TREES: readonly CachedTree[] = [
   },
   { path: TOMBSTONES, depth: 2 },
   { path: LOSSES, depth: 1 },
+  { path: ERASURES, depth: 1 },
   { path: KRAFT_ORIGIN, depth: 0 },
   { path: PRODUCER_IDS, depth: 0 },
   { path: BROKER_SEQUENCE, depth: 0 },

@@ -1,5 +1,6 @@
 // EraseRecords (key 15014) and AppendErasureTombstones (key 15015), kq's own: `kq topic erase` sends
 // the first to every broker, and the second to the leaders of a compacted topic.
+// DescribeErasures (key 15016) lets the owner of a copy notice an erasure; any broker serves it.
 
 import { message } from "../schema.ts";
 
@@ -85,4 +86,38 @@ export const appendErasureTombstonesResponse = message({
   flexibleSince: 0,
   /** `isAppended` is false if a key may have a record from `readEndOffset` on. */
   fields: { ...STATUS, isAppended: "bool" },
+});
+
+export const describeErasuresRequest = message({
+  key: 15016,
+  name: "DescribeErasuresRequest",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    topics: { array: "string" },
+    /** Asks for the broker's own copy, without `ranges`. */
+    isCached: "bool",
+  },
+});
+
+export const describeErasuresResponse = message({
+  key: 15016,
+  name: "DescribeErasuresResponse",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    ...STATUS,
+    /** The partitions with an erasure, also of deleted topics that had one of the names. */
+    partitions: {
+      array: {
+        topic: "string",
+        topicId: "uuid",
+        partition: "int32",
+        /** Odd while an erasure is in progress. */
+        epoch: "int32",
+        /** They cover the erased offsets. Each has the epoch with which its erasure ends. */
+        ranges: { array: { epoch: "int32", start: "int64", end: "int64" } },
+      },
+    },
+  },
 });
