@@ -21,11 +21,26 @@ export type SessionEnd = "logout" | "rejected";
 /** The broker, or a proxy in front of it, has not delivered a result. The command may have run. */
 export class NoResponseError extends Error {}
 
-/** Stores the token in the URL of `kq console`, and removes it from the address bar. */
-export function takeToken(): void {
+/** Announces a logout. A duplicated tab has the same session. */
+const logouts = new BroadcastChannel("kq-logout");
+logouts.onmessage = ({ data }) => {
+  if (data === storedProof()) endSession("logout");
+};
+
+/** Aborted at a logout, so that no result of the session arrives afterwards. */
+let sessionCalls = new AbortController();
+
+/** Stores the token in the URL of `kq console`, and removes it from the address bar. The token of an earlier start is ignored. */
+export async function takeToken(): Promise<void> {
   const token = /^#token=(\w+)$/.exec(location.hash)?.[1];
   if (token === undefined) return;
-  localStorage.setItem(TOKEN_KEY, `Session ${token}`);
+  try {
+    await ask("session", {}, `Session ${token}`);
+    localStorage.setItem(TOKEN_KEY, `Session ${token}`);
+  } catch (error) {
+    // A reload tries again.
+    if (error instanceof NoResponseError) return;
+  }
   history.replaceState(null, "", "#/");
   dispatchEvent(new Event(SESSION_CHANGED));
 }
@@ -45,15 +60,21 @@ export async function logIn(
     ? `Bearer ${secret.trim()}`
     : `Basic ${btoa(String.fromCharCode(...pair))}`;
   const response = await ask("session", { method: "POST" }, proof);
+  if (sessionStorage.getItem(SESSION_KEY) !== null) deleteSession();
   localStorage.removeItem(TOKEN_KEY);
   sessionStorage.setItem(SESSION_KEY, (await response.json()).authorization);
   dispatchEvent(new Event(SESSION_CHANGED));
 }
 
 export function logOut(): void {
+  deleteSession();
+  endSession("logout");
+}
+
+function deleteSession(): void {
   // An unresponsive broker must not keep the tab logged in.
   ask("session", { method: "DELETE", keepalive: true }).catch(() => {});
-  endSession("logout");
+  logouts.postMessage(storedProof());
 }
 
 /**
@@ -66,10 +87,11 @@ export async function* run(
   signal: AbortSignal,
   onData: () => void,
 ): AsyncGenerator<CallEvent> {
+  const proof = storedProof();
   const response = await ask("run", {
     method: "POST",
     body: JSON.stringify(call),
-    signal,
+    signal: AbortSignal.any([signal, sessionCalls.signal]),
   });
   const reader = response.body!.pipeThrough(new TextDecoderStream())
     .getReader();
@@ -81,6 +103,9 @@ export async function* run(
       onData();
       for (const line of lines) {
         const event: CallEvent = JSON.parse(line);
+        if ("hasSessionEnded" in event && proof === storedProof()) {
+          endSession("rejected");
+        }
         if ("out" in event) {
           yield* outputLines(event.out).map((out) => ({ out }));
         } else yield event;
@@ -117,6 +142,12 @@ function storedProof(): string | null {
 function endSession(detail: SessionEnd): void {
   localStorage.removeItem(TOKEN_KEY);
   sessionStorage.removeItem(SESSION_KEY);
+  if (detail === "logout") {
+    sessionCalls.abort();
+    sessionCalls = new AbortController();
+    // The URL may hold a search.
+    location.replace("#/");
+  }
   dispatchEvent(new CustomEvent(SESSION_CHANGED, { detail }));
 }
 

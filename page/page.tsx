@@ -25,7 +25,8 @@ import { VisitContext } from "./visit.ts";
 import { useCall } from "./use_call.ts";
 import { Events } from "./screens/events.tsx";
 import { Clients } from "./screens/clients.tsx";
-import { NewPasswords } from "./parts/passwords.tsx";
+import { forgetTraffic } from "./traffic.ts";
+import { mayDiscardPasswords, NewPasswords } from "./parts/passwords.tsx";
 
 const SCREENS = Object.entries({
   Overview,
@@ -41,8 +42,25 @@ const SCREENS = Object.entries({
 
 const RETRY_MS = 5000;
 
-function Page() {
-  const { session, end } = useSession();
+interface SessionState {
+  readonly session: SessionInfo | Error | null;
+  readonly end: SessionEnd | undefined;
+}
+
+function Console() {
+  const state = useSession();
+  const { session } = state;
+  return (
+    <>
+      <NewPasswords
+        visit={session && "visit" in session ? session.visit : null}
+      />
+      <Page {...state} />
+    </>
+  );
+}
+
+function Page({ session, end }: SessionState) {
   const { screen, params } = usePlace();
   const [title, Screen] =
     SCREENS.find(([title]) => title.toLowerCase() === screen) ?? SCREENS[0];
@@ -98,7 +116,14 @@ function Who({ visit, logins }: SessionInfo) {
       {brokerId === null
         ? "kq console"
         : `${visible(user ?? "anonymous")} at broker ${brokerId}`}
-      {user !== null && <button type="button" onClick={logOut}>Log out</button>}
+      {user !== null && (
+        <button
+          type="button"
+          onClick={() => mayDiscardPasswords() && logOut()}
+        >
+          Log out
+        </button>
+      )}
       {user === null && logins.length > 0 && (
         <a class="button" href={link("login")}>Log in</a>
       )}
@@ -117,10 +142,7 @@ function ClusterName() {
   return <strong title={name}>{name}</strong>;
 }
 
-function useSession(): {
-  session: SessionInfo | Error | null;
-  end: SessionEnd | undefined;
-} {
+function useSession(): SessionState {
   const [session, setSession] = useState<SessionInfo | Error | null>(null);
   const [end, setEnd] = useState<SessionEnd | undefined>(undefined);
   useLayoutEffect(() => {
@@ -136,6 +158,7 @@ function useSession(): {
     const onChange = (event: Event): void => {
       const { detail } = event as CustomEvent<SessionEnd | undefined>;
       setEnd(detail);
+      forgetTraffic();
       // The user's data leaves the screen without a response from the broker.
       if (detail) {
         setSession((before) =>
@@ -153,12 +176,7 @@ function useSession(): {
   return { session, end };
 }
 
-takeToken();
 addEventListener("hashchange", takeToken);
-render(
-  <>
-    <NewPasswords />
-    <Page />
-  </>,
-  document.getElementById("page")!,
+void takeToken().then(() =>
+  render(<Console />, document.getElementById("page")!)
 );

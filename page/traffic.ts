@@ -22,6 +22,11 @@ export type Traffic =
 
 let looks: readonly Look[] = [];
 
+/** The next user may not be allowed to see the samples. */
+export function forgetTraffic(): void {
+  looks = [];
+}
+
 /** Adds the brokers' current values. @returns Rates per second, for each sample. */
 export function noteTraffic(brokers: readonly BrokerRow[]): Traffic {
   const seconds = Date.now() / 1000;

@@ -108,7 +108,11 @@ export default command({
           ((exchange, serve) =>
             logins.as(
               exchange.header("authorization"),
-              (user, name) => serve(audited(user, name, exchange, note)),
+              (user, name, revoked) =>
+                serve({
+                  ...audited(user, name, exchange, note),
+                  verify: () => revoked.throwIfAborted(),
+                }),
             )),
       });
       if (warning !== null) note(warning, WARN);

@@ -4,6 +4,7 @@ import { Action, type Changes } from "../parts/action.tsx";
 import { Check, Choice, Field, useFields } from "../parts/form.tsx";
 import { type NewPassword, showPassword } from "../parts/passwords.tsx";
 import type { Output } from "../use_call.ts";
+import { useVisit } from "../visit.ts";
 
 /** The operations of each resource type, by its flag. */
 export const OPERATIONS: Readonly<Record<string, readonly string[]>> = {
@@ -103,6 +104,7 @@ export function ChangeUser({ onChanged }: Changes) {
     user: "",
     typed: "",
   });
+  const setBy = useVisit().user;
   const isConfirmed = verb === "create" || typed === user;
   const done = (_: string, { rows: [row] }: Output<unknown>) => {
     const { user, password } = row as Partial<NewPassword>;
@@ -123,7 +125,8 @@ export function ChangeUser({ onChanged }: Changes) {
         : null}
       done={done}
       onDone={({ rows: [row] }) => {
-        if ((row as NewPassword).password) showPassword(row as NewPassword);
+        const added = { ...row as NewPassword, setBy };
+        if (added.password) showPassword(added);
       }}
       onChanged={onChanged}
     >

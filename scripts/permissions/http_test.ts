@@ -67,7 +67,9 @@ async function prepare(
     new SqlSession().sqlContext,
   );
   let user: SqlCluster = cluster;
-  const logins: Pick<Logins, "as"> = { as: (_, use) => use(user, "alice") };
+  const logins: Pick<Logins, "as"> = {
+    as: (_, use) => use(user, "alice", new AbortController().signal),
+  };
   const routes = new Routes(engine, {
     version: "1",
     clusterId: "c",

@@ -5,7 +5,7 @@
 //   Session ID      issued to the page for either, so that it keeps no password
 //
 // The credentials are verified by the same SASL exchange that a Kafka client goes
-// through.
+// through. A session that is rejected once has ended for good.
 //
 // Source: RFC 7617, RFC 6750.
 
@@ -13,7 +13,7 @@ import { encodeHex, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { hash } from "../../platform/base/hash.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import type { Logger } from "../../platform/logging/logger.ts";
-import { HOUR_MS, MINUTE_MS } from "../../platform/base/units.ts";
+import { HOUR_MS } from "../../platform/base/units.ts";
 import { Secret } from "../../platform/config/secret.ts";
 import { type ClientHost, sleep } from "../../platform/host/host.ts";
 import { basicCredentials } from "../../platform/http/basic_credentials.ts";
@@ -27,6 +27,8 @@ import {
 } from "../../platform/security/sasl/mechanism.ts";
 import { BearerClient } from "../../platform/security/sasl/oauthbearer.ts";
 import { passwordLogin } from "../../platform/security/sasl/own_login.ts";
+import { scramMechanism } from "../../platform/security/sasl/scram_credential.ts";
+import { parseServerFirst } from "../../platform/security/sasl/scram_messages.ts";
 import { failedAuthentication } from "../../platform/logging/audit.ts";
 import { rejectedConnection } from "../../platform/logging/events.ts";
 import { hostOf } from "../../platform/base/peer_host.ts";
@@ -44,6 +46,16 @@ export interface HttpUser {
   readonly way: LoginWay;
   /** The password or token. */
   readonly secret: Secret;
+  /** The salt of a SCRAM password, which changes whenever the password is set; otherwise empty. */
+  readonly salt: string;
+}
+
+interface Session {
+  /** The `Authorization` header with which it was started. */
+  readonly line: string;
+  /** A user who is deleted and created again with the same password has another salt. */
+  readonly salt: string;
+  isLoggedOut: boolean;
 }
 
 interface HttpUsersOptions {
@@ -57,7 +69,8 @@ interface HttpUsersOptions {
 }
 
 /** Verification takes milliseconds, so its result is cached for this long. */
-const PROOF_MS = MINUTE_MS;
+const PROOF_MS = 30_000;
+const SESSION_ENDED = "The session has ended: log in again.";
 const SESSION_MS = 12 * HOUR_MS;
 const KEPT_MAX = 1000;
 /** Different credentials that wait for verification: from one address, and from all. */
@@ -66,8 +79,7 @@ const WAITING_MAX = { each: 16, all: 256 };
 export class HttpUsers {
   readonly #options: HttpUsersOptions;
   readonly #proved: Kept<HttpUser>;
-  /** The `Authorization` header with which each session was started. */
-  readonly #sessions: Kept<string>;
+  readonly #sessions: Kept<Session>;
   /** Verifications run one at a time, so that parallel guesses are no faster and cost the broker little. */
   readonly #proofs = new Serial();
   /** Requests with the same credentials share one verification. */
@@ -99,8 +111,42 @@ export class HttpUsers {
    */
   async of(request: HttpRequest): Promise<HttpUser | null> {
     if (this.#options.ways.length === 0) return null;
-    const line = this.#lineOf(request);
+    const line = request.headers.get("authorization");
     if (line === undefined) return null;
+    if (!isSession(line)) return await this.#userOf(line, request);
+    const session = this.#sessions.get(line);
+    if (session !== undefined) {
+      const user = await this.#userOf(session.line, request).catch((error) => {
+        if (error instanceof HttpStatusError && error.status === 401) {
+          return null;
+        }
+        throw error;
+      });
+      if (user?.salt === session.salt && !session.isLoggedOut) return user;
+      this.#sessions.delete(line);
+    }
+    throw loginNeeded(request, SESSION_ENDED);
+  }
+
+  /**
+   * For a response that stays open. Call it right after `of`.
+   *
+   * @param graceMs For this long, only a logout ends the response.
+   * @returns A function to call before each piece. It throws like `of`.
+   */
+  verifier(request: HttpRequest, graceMs: number = 0): () => Promise<void> {
+    const { clock } = this.#options.host;
+    const session = this.#sessions.get(
+      request.headers.get("authorization") ?? "",
+    );
+    const graceEndsMs = clock.monotonicMs() + graceMs;
+    return async () => {
+      if (session?.isLoggedOut) throw loginNeeded(request, SESSION_ENDED);
+      if (clock.monotonicMs() >= graceEndsMs) await this.of(request);
+    };
+  }
+
+  async #userOf(line: string, request: HttpRequest): Promise<HttpUser> {
     const usersVersion = this.#options.usersVersion?.();
     if (usersVersion !== this.#usersVersion) this.#proved.clear();
     this.#usersVersion = usersVersion;
@@ -125,24 +171,22 @@ export class HttpUsers {
   /** @returns The `Authorization` value for later requests. */
   async logIn(request: HttpRequest): Promise<string> {
     const line = request.headers.get("authorization") ?? "";
-    if (isSession(line) || await this.of(request) === null) {
-      throw loginNeeded(request);
-    }
+    const user = isSession(line) ? null : await this.of(request);
+    if (user === null) throw loginNeeded(request);
     const session = `Session ${encodeHex(this.#options.host.randomBytes(32))}`;
-    this.#sessions.set(session, line, SESSION_MS);
+    this.#sessions.set(
+      session,
+      { line, salt: user.salt, isLoggedOut: false },
+      SESSION_MS,
+    );
     return session;
   }
 
   logOut({ headers }: HttpRequest): void {
-    this.#sessions.delete(headers.get("authorization") ?? "");
-  }
-
-  #lineOf(request: HttpRequest): string | undefined {
-    const line = request.headers.get("authorization");
-    if (line === undefined || !isSession(line)) return line;
-    const first = this.#sessions.get(line);
-    if (first !== undefined) return first;
-    throw loginNeeded(request, "The session has ended: log in again.");
+    const line = headers.get("authorization") ?? "";
+    const session = this.#sessions.get(line);
+    if (session !== undefined) session.isLoggedOut = true;
+    this.#sessions.delete(line);
   }
 
   async #prove(line: string, request: HttpRequest): Promise<HttpUser> {
@@ -167,10 +211,10 @@ export class HttpUsers {
           isToken: false,
         }).begin(host);
       try {
-        const login = await exchange(client, way.begin());
+        const { login, salt } = await exchange(client, way.begin());
         const restMs = (login.endsMs ?? Infinity) - host.clock.wallMs();
         if (restMs <= 0) throw new SaslError("the token has expired");
-        const proved = { name: login.user, way, secret };
+        const proved = { name: login.user, way, secret, salt };
         this.#proved.set(line, proved, Math.min(restMs, PROOF_MS));
         return proved;
       } catch (error) {
@@ -224,10 +268,14 @@ function claimsOf(line: string): { user: string | null; secret: Secret }[] {
 async function exchange(
   client: SaslClient,
   server: SaslServer,
-): Promise<SaslLogin> {
+): Promise<{ login: SaslLogin; salt: string }> {
+  let salt = "";
   for (let token: Uint8Array | null = client.first(); token !== null;) {
     const reply = await server.respond(token);
-    if (reply.login !== null) return reply.login;
+    if (reply.login !== null) return { login: reply.login, salt };
+    if (scramMechanism(client.mechanism) !== undefined) {
+      salt = encodeHex(parseServerFirst(reply.token).salt);
+    }
     token = client.next(reply.token);
   }
   throw new SaslError("the exchange has ended without a login");

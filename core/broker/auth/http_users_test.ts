@@ -38,6 +38,9 @@ Deno.test("sessions end on a password change and on expiry, and guesses are queu
     password = "two";
     await sleep(host.clock, MINUTE_MS + 1);
     await rejects(users.of(first), { status: 401 });
+    password = "one";
+    await rejects(users.of(first), /session has ended/);
+    password = "two";
 
     const same = Array.from({ length: 40 }, () => users.of(basic("two")));
     ok((await Promise.all(same)).every((user) => user?.name === "alice"));
@@ -88,4 +91,42 @@ Deno.test("a user's name and password may contain colons, and no part of a passw
   });
   equal(lines.length, 2);
   equal(lines.join().includes("hunter"), false);
+});
+
+Deno.test("an open response ends at a logout, within a minute of a password change, and after 12 hours", async () => {
+  const sim = simHost(1);
+  const { host } = sim;
+  let password = "one";
+  const users = new HttpUsers({
+    host,
+    ways: [{
+      listener: "L",
+      mechanism: "PLAIN",
+      begin: () => plainServer(plainUsers(new Map([["user_alice", password]]))),
+    }],
+    failureDelayMs: () => 100,
+    logger: () => {},
+  });
+  const open = async (graceMs = 0) => {
+    const request = sending(await users.logIn(basic(password)));
+    return { request, verify: users.verifier(request, graceMs) };
+  };
+  await sim.run(async () => {
+    const [left, stayed] = [await open(MINUTE_MS), await open()];
+    const withoutSession = users.verifier(basic("one"));
+    users.logOut(left.request);
+    await rejects(left.verify(), { status: 401 });
+    await stayed.verify();
+
+    password = "two";
+    await sleep(host.clock, MINUTE_MS - 1000);
+    await rejects(stayed.verify(), { status: 401 });
+    await rejects(withoutSession(), { status: 401 });
+
+    const long = await open();
+    await sleep(host.clock, 12 * HOUR_MS - 1000);
+    await long.verify();
+    await sleep(host.clock, 1000);
+    await rejects(long.verify(), /session has ended/);
+  }, { limitMs: 24 * HOUR_MS });
 });

@@ -42,3 +42,31 @@ export async function* bodyLines(
   rest += decode(null);
   if (rest.trim() !== "") yield [rest];
 }
+
+/** The same body, which fails with the signal's reason, also while it waits for a chunk. */
+export async function* bodyUntil(
+  body: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const chunks = body[Symbol.asyncIterator]();
+  let interrupt = (_reason: unknown): void => {};
+  const onAbort = (): void => interrupt(signal.reason);
+  signal.addEventListener("abort", onAbort);
+  try {
+    for (;;) {
+      signal.throwIfAborted();
+      const { done, value } = await new Promise<IteratorResult<Uint8Array>>(
+        (resolve, reject) => {
+          interrupt = reject;
+          chunks.next().then(resolve, reject);
+        },
+      );
+      if (done) return;
+      yield value;
+    }
+  } finally {
+    signal.removeEventListener("abort", onAbort);
+    // It would wait for the chunk that is still expected.
+    chunks.return?.().catch(() => {});
+  }
+}

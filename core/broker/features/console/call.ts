@@ -21,6 +21,8 @@ export type CallEvent =
     readonly namedFlags?: CallFlags;
     /** Set if the command was killed, so that its own result is unknown. */
     readonly isLost?: true;
+    /** Set if the command was stopped, because the request's session or credentials are no longer valid. */
+    readonly hasSessionEnded?: true;
   };
 
 /** The response to `GET /api/session`. */

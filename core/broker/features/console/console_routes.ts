@@ -28,7 +28,7 @@ import {
   type CallFlags,
   commandLine,
 } from "../../../platform/base/command_call.ts";
-import type { SessionInfo } from "./call.ts";
+import type { CallEvent, SessionInfo } from "./call.ts";
 import { type HttpUsers, loginNeeded } from "../../auth/http_users.ts";
 import { Runner } from "./runner.ts";
 import {
@@ -71,6 +71,9 @@ export const CONSOLE_API: ReadonlyMap<string, readonly string[]> = new Map([
   ["/api/run", ["POST"]],
   ["/api/session", ["GET", "POST", "DELETE"]],
 ]);
+
+/** A user who rotates their own password needs the result, so a change has this long to finish. */
+const CHANGE_GRACE_MS = 30_000;
 
 const PAGE_HEADERS = {
   "Content-Security-Policy":
@@ -174,7 +177,10 @@ export class ConsoleRoutes {
         result: "submitted",
       });
     }
-    const body = this.#runner.run(visitor.jobOf(call));
+    const body = whileAuthenticated(
+      this.#runner.run(visitor.jobOf(call)),
+      this.#options.users.verifier(request, call.writes ? CHANGE_GRACE_MS : 0),
+    );
     return { status: 200, type: "application/x-ndjson", body };
   }
 
@@ -197,6 +203,27 @@ export class ConsoleRoutes {
       flags: shellFlags(way),
       jobOf: (call: Call) => jobOf(call, way, user),
     };
+  }
+}
+
+/** Stops a job when its user may no longer run it. A job has a line at least every second. */
+async function* whileAuthenticated(
+  lines: AsyncIterable<string>,
+  verify: () => Promise<void>,
+): AsyncGenerator<string> {
+  try {
+    for await (const line of lines) {
+      await verify();
+      yield line;
+    }
+  } catch (error) {
+    if (!(error instanceof HttpStatusError)) throw error;
+    const last: CallEvent[] = [{ err: `${error.message}\n` }, {
+      exitCode: 1,
+      isLost: true,
+      ...error.status === 401 && { hasSessionEnded: true },
+    }];
+    yield* last.map((event) => `${JSON.stringify(event)}\n`);
   }
 }
 

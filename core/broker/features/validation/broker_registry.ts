@@ -145,17 +145,19 @@ export class BrokerRegistry {
   async authenticate(exchange: HttpExchange): Promise<RegistryUser> {
     const { peer = "" } = exchange;
     const header = exchange.header("authorization");
-    const user = await this.#users.of({
-      ...exchange,
-      peer,
-      query: new URLSearchParams(),
-      headers: new Map(header === null ? [] : [["authorization", header]]),
-      body: NO_BYTES,
-    }).catch((error) => {
-      throw error instanceof HttpStatusError
-        ? new RegistryError(error.status * 100, error.message)
-        : error;
-    });
+    const verify = () =>
+      this.#users.of({
+        ...exchange,
+        peer,
+        query: new URLSearchParams(),
+        headers: new Map(header === null ? [] : [["authorization", header]]),
+        body: NO_BYTES,
+      }).catch((error) => {
+        throw error instanceof HttpStatusError
+          ? new RegistryError(error.status * 100, error.message)
+          : error;
+      });
+    const user = await verify();
     if (user === null && this.#users.logins.length > 0) {
       throw new RegistryError(
         40100,
@@ -169,7 +171,10 @@ export class BrokerRegistry {
       );
     }
     const principal = `User:${user?.name ?? "ANONYMOUS"}`;
-    return registryUser(this.served.broker, principal, hostOf(peer));
+    return {
+      ...registryUser(this.served.broker, principal, hostOf(peer)),
+      verify: async () => void await verify(),
+    };
   }
 
   close(): void {

@@ -32,6 +32,8 @@ import type { TimeShare } from "./time_share.ts";
 export interface RegistryUser {
   /** Fails with the `errorName` TOPIC_AUTHORIZATION_FAILED if the ACLs deny it. */
   require(operation: "WRITE", topic: string): Promise<void> | void;
+  /** Fails once the request's credentials are no longer valid. */
+  verify?(): Promise<void> | void;
   /** Counts a request's body against the user's quota, and waits while that is exceeded. */
   throttle?(sizeBytes: number): Promise<void>;
   readonly audit?: RegistryAudit;
@@ -71,7 +73,8 @@ export function serveRegistry(
   { address, tls, hostNames, respond, authenticate }: RegistryServerOptions,
 ): Promise<HttpServer> {
   const guard = async (exchange: HttpExchange) => {
-    const serve = (user: RegistryUser) => respond(exchange, user);
+    const serve = (user: RegistryUser) =>
+      respond(verifying(exchange, user), user);
     try {
       const violation = siteViolation(exchange, {
         host: address.host,
@@ -92,6 +95,24 @@ export function serveRegistry(
     }
   };
   return serveHttp(address, guard, tls);
+}
+
+/** A slow client can keep a request open for longer than its password is valid. */
+function verifying(exchange: HttpExchange, user: RegistryUser): HttpExchange {
+  let hasBegun = false;
+  return {
+    ...exchange,
+    body: (async function* () {
+      yield* exchange.body;
+      await user.verify?.();
+    })(),
+    async write(text) {
+      // The first piece may be the result of a change that has been made.
+      if (hasBegun) await user.verify?.();
+      hasBegun = true;
+      await exchange.write(text);
+    },
+  };
 }
 
 /** Routes a request, and sends the response unless it fails. */

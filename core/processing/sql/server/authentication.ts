@@ -1,5 +1,6 @@
 // Authenticates requests: the name and password must be those of a cluster user, and
-// the request does all its work over connections authenticated as that user.
+// the request does all its work over connections authenticated as that user. Those
+// connections outlast a change of the password, so open requests are verified again.
 
 import type { Clock } from "../../../platform/host/host.ts";
 import {
@@ -20,12 +21,16 @@ export interface UserCluster extends SqlCluster {
 
 interface Login {
   readonly name: string;
+  readonly credentials: BasicCredentials;
   readonly cluster: UserCluster;
 }
 
 interface Session {
   readonly login: Promise<Login>;
-  readonly cancel: () => void;
+  /** Aborted with a `RequestError` when the cluster no longer accepts the password. */
+  readonly revoked: AbortController;
+  /** Stops the timer of the next verification. */
+  cancel: () => void;
   requestCount: number;
 }
 
@@ -42,17 +47,24 @@ export class Logins {
     this.#clock = clock;
   }
 
-  /** @throws {RequestError} If the header names no user that the cluster accepts. */
+  /**
+   * @param use Gets a signal that is aborted within a minute after the password stops being valid.
+   * @throws {RequestError} If the header names no user that the cluster accepts.
+   */
   async as(
     header: string | null,
-    use: (user: SqlCluster, name: string) => Promise<void>,
+    use: (
+      user: SqlCluster,
+      name: string,
+      revoked: AbortSignal,
+    ) => Promise<void>,
   ): Promise<void> {
     const key = header ?? "";
     const session = this.#sessions.get(key) ?? this.#open(key);
     session.requestCount++;
     try {
       const { cluster, name } = await session.login;
-      await use(cluster, name);
+      await use(cluster, name, session.revoked.signal);
     } finally {
       const isLast = --session.requestCount === 0 &&
         this.#sessions.get(key) !== session;
@@ -78,10 +90,40 @@ export class Logins {
       await this.#forget(header);
       throw error;
     });
-    const cancel = this.#clock.after(KEPT_MS, () => this.#forget(header));
-    const session = { login, cancel, requestCount: 0 };
+    const cancel = this.#clock.after(KEPT_MS, () => {
+      void this.#forget(header);
+      void this.#verify(session);
+    });
+    const session: Session = {
+      login,
+      revoked: new AbortController(),
+      cancel,
+      requestCount: 0,
+    };
     this.#sessions.set(header, session);
     return session;
+  }
+
+  /** Repeats while the session has open requests. An unreachable cluster ends none of them. */
+  async #verify(session: Session): Promise<void> {
+    if (session.requestCount === 0) return;
+    try {
+      const { cluster } = await this.#logIn([
+        (await session.login).credentials,
+      ]);
+      await cluster.close();
+    } catch (error) {
+      if (error instanceof RequestError) {
+        return session.revoked.abort(
+          new RequestError(
+            "the request was ended, because its user was deleted or has a new password; log in again",
+            40100,
+          ),
+        );
+      }
+    }
+    if (session.requestCount === 0) return;
+    session.cancel = this.#clock.after(KEPT_MS, () => this.#verify(session));
   }
 
   async #logIn(candidates: readonly BasicCredentials[]): Promise<Login> {
@@ -89,7 +131,7 @@ export class Logins {
       const cluster = this.#connect(user, password);
       try {
         await cluster.list();
-        return { name: user, cluster };
+        return { name: user, credentials: { user, password }, cluster };
       } catch (error) {
         await cluster.close();
         const isRejected = error instanceof KafkaError &&
@@ -117,6 +159,7 @@ export class Logins {
 }
 
 /** A failed login has no connections left. */
-function closeSession({ login }: Session): Promise<void> {
+function closeSession({ login, cancel }: Session): Promise<void> {
+  cancel();
   return login.then(({ cluster }) => cluster.close(), () => {});
 }

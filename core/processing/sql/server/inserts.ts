@@ -53,27 +53,38 @@ export async function handleInserts(call: Call): Promise<void> {
   const isArray = exchange.header("accept") === "application/json";
   let write: ((line: string) => Promise<Entity>) | null = null;
   let seq = 0;
-  for await (const lines of bodyLines(exchange.body)) {
-    if (write === null && lines.length > 0) {
-      write = await inserter(call, lines.shift()!);
-      exchange.begin(200, {
-        "content-type": isArray ? "application/json" : DELIMITED_TYPE,
-      });
-      await exchange.write(isArray ? "[" : "");
+  const acknowledgement = (outcome: Entity): string => {
+    const text = JSON.stringify({ ...outcome, seq: seq++ });
+    return !isArray ? `${text}\n` : seq === 1 ? text : `,${text}`;
+  };
+  try {
+    for await (const lines of bodyLines(exchange.body)) {
+      if (write === null && lines.length > 0) {
+        write = await inserter(call, lines.shift()!);
+        exchange.begin(200, {
+          "content-type": isArray ? "application/json" : DELIMITED_TYPE,
+        });
+        await exchange.write(isArray ? "[" : "");
+      }
+      const texts = (await Promise.all(lines.map((line) => write!(line)))).map(
+        acknowledgement,
+      );
+      if (texts.length > 0) await exchange.write(texts.join(""));
     }
-    const texts = (await Promise.all(lines.map((line) => write!(line)))).map(
-      (outcome) => {
-        const text = JSON.stringify({ ...outcome, seq: seq++ });
-        return !isArray ? `${text}\n` : seq === 1 ? text : `,${text}`;
-      },
-    );
-    if (texts.length > 0) await exchange.write(texts.join(""));
+  } catch (error) {
+    if (write === null || error !== call.revoked.reason) throw error;
+    await exchange.write(acknowledgement(failure(error)));
   }
   if (write === null) {
     throw new RequestError('the first line names the {"target": …}');
   }
   if (isArray) await exchange.write("]");
   exchange.end();
+}
+
+function failure(error: unknown): Entity {
+  const { code, message } = requestError(error);
+  return { status: "error", error_code: code, message };
 }
 
 async function inserter(
@@ -117,8 +128,7 @@ async function inserter(
       );
       return { status: "ok" };
     } catch (error) {
-      const { code, message } = requestError(error);
-      return { status: "error", error_code: code, message };
+      return failure(error);
     }
   };
 }

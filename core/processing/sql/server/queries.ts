@@ -114,7 +114,10 @@ async function sendStream(
   const { exchange } = call;
   const end = new AbortController();
   if (exchange.gone.aborted) return;
-  exchange.gone.addEventListener("abort", () => end.abort());
+  call.revoked.throwIfAborted();
+  for (const cause of [exchange.gone, call.revoked]) {
+    cause.addEventListener("abort", () => end.abort(), { signal: end.signal });
+  }
   const offline = new Set<string>();
   try {
     const { contentType, pieces } = await openStream({
@@ -186,19 +189,18 @@ async function openPrint(
     end: end.signal,
     offline,
   });
+  const pieceOf = (line: string): string =>
+    form === "messages" ? JSON.stringify(line) : `${line}\n`;
   async function* pieces() {
     if (form !== "messages") await call.exchange.write("");
-    if (offline.size > 0) {
-      const warning = incompleteResult(offline);
-      yield form === "messages" ? JSON.stringify(warning) : `${warning}\n`;
-    }
+    if (offline.size > 0) yield pieceOf(incompleteResult(offline));
     for await (
       const lines of printedLines(statement, input, call.engine.schemas)
     ) {
-      yield* lines.map((line) =>
-        form === "messages" ? JSON.stringify(line) : `${line}\n`
-      );
+      if (call.revoked.aborted) break;
+      yield* lines.map(pieceOf);
     }
+    if (call.revoked.aborted) yield pieceOf(call.revoked.reason.message);
   }
   return { contentType: DELIMITED_TYPE, pieces: pieces() };
 }
@@ -308,6 +310,7 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
     try {
       let count = 0;
       for await (const list of plan.limit === 0 ? [] : rows) {
+        call.revoked.throwIfAborted();
         count += list.length;
         const texts = list.map(writer.row);
         if (held === null) {
@@ -326,6 +329,7 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
           yield* release();
         }
       }
+      call.revoked.throwIfAborted();
       yield* release();
       const skipped = skippedSoFar();
       if (skipped !== null && wantsFinalWarning) yield writer.warned(skipped);

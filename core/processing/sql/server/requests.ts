@@ -24,6 +24,8 @@ export interface Call {
   readonly engine: Engine;
   /** The cluster with the requesting user's permissions. */
   readonly user: SqlCluster;
+  /** Aborted with a `RequestError` when that user's password is no longer valid. */
+  readonly revoked: AbortSignal;
   readonly facts: ServerFacts;
   /** The queries being streamed, by id. */
   readonly pushes: Map<string, Push>;

@@ -3,6 +3,7 @@
 // Source: ksqlDB's reference, "REST API".
 
 import type { HttpExchange } from "../../../platform/host/http.ts";
+import { bodyUntil } from "../../../platform/http/body_text.ts";
 import type { SqlCluster } from "../cluster/cluster.ts";
 import type { Engine } from "./engine.ts";
 import { handleInserts } from "./inserts.ts";
@@ -59,13 +60,27 @@ export class Routes {
   }
 
   async respond(exchange: HttpExchange): Promise<void> {
-    const as = (user: SqlCluster) => route({ ...this.#shared, exchange, user });
+    const as = (user: SqlCluster, revoked: AbortSignal) =>
+      route({
+        ...this.#shared,
+        exchange: { ...exchange, body: bodyUntil(exchange.body, revoked) },
+        user,
+        revoked,
+      });
     try {
       const violation = siteViolation(exchange, this.site);
       if (violation !== null) throw new RequestError(violation, 40300);
       if (this.#logins === null || exchange.path === OPEN_PATH) {
-        await as(this.#shared.engine.world.cluster);
-      } else await this.#logins.as(exchange.header("authorization"), as);
+        await as(
+          this.#shared.engine.world.cluster,
+          new AbortController().signal,
+        );
+      } else {
+        await this.#logins.as(
+          exchange.header("authorization"),
+          (user, _name, revoked) => as(user, revoked),
+        );
+      }
     } catch (error) {
       const { code, entity } = requestError(error);
       const status = Math.floor(code / 100);

@@ -43,6 +43,7 @@ async function runStatements(call: Call, asked: Asked): Promise<Entity[]> {
           fillVariables(given, asked.variables),
         )
       ) {
+        call.revoked.throwIfAborted();
         // A comment may end its last line.
         const statementText = text.includes("--", text.lastIndexOf("\n"))
           ? `${text}\n;`
@@ -146,7 +147,7 @@ async function warningsOf(
 }
 
 async function assertionEntity(
-  { engine, user, exchange }: Call,
+  { engine, user, exchange, revoked }: Call,
   statement: StatementOf<"assertTopic" | "assertSchema">,
 ): Promise<Entity> {
   const { registry, clock } = engine.world;
@@ -154,8 +155,8 @@ async function assertionEntity(
     cluster: user,
     registry,
     clock,
-    end: exchange.gone,
-  });
+    end: AbortSignal.any([exchange.gone, revoked]),
+  }).finally(() => revoked.throwIfAborted());
   const { exists } = statement;
   return statement.kind === "assertTopic"
     ? { "@type": "assert_topic", topicName: statement.topic, exists }
