@@ -3,11 +3,15 @@
 import { GIB, MIB, MINUTE_MS } from "../../core/platform/base/units.ts";
 import { parseRate } from "../../core/tools/cli/expressions/rate_expression.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import type { ConsumeFlags } from "./_flags.ts";
+import type { TimeFolders } from "../../core/tools/export/file_names.ts";
+import type { GivenFlags } from "./_flags.ts";
 
 export interface FileDestination {
   readonly name: "--output-dir";
   readonly location: string;
+  /** `null` if the command line names none. */
+  readonly format: string | null;
+  readonly timeFolders: TimeFolders | null;
   readonly sizeBytes: number;
   readonly ageMs: number;
 }
@@ -28,7 +32,7 @@ const FILE_BYTES_MAX = GIB;
 
 /** @returns `null` for standard output. @throws {UsageError} If a flag does not fit the destination. */
 export function destinationOf(
-  flags: ConsumeFlags,
+  flags: GivenFlags,
   words: readonly string[],
   isByHand: boolean,
 ): Destination | null {
@@ -37,6 +41,7 @@ export function destinationOf(
     const [flag, isMet, need] of [
       ["file-size", location !== undefined, "--output-dir"],
       ["file-age", location !== undefined, "--output-dir"],
+      ["folder-by", location !== undefined, "--output-dir"],
       ["batch-size", hasCommand, "a command after --"],
       ["batch-age", hasCommand, "a command after --"],
     ] as const
@@ -55,6 +60,8 @@ export function destinationOf(
     : {
       name: "--output-dir",
       location,
+      format: flags.output ?? (flags.format === undefined ? null : "text"),
+      timeFolders: flags["folder-by"] ?? null,
       sizeBytes: fileSizeOf(flags["file-size"]),
       ageMs: flags["file-age"] ?? 10 * MINUTE_MS,
     };

@@ -141,11 +141,11 @@ export const FLAGS = {
     kind: "choice",
     short: "o",
     of: ["text", ...OUTPUT_FORMATS, "parquet"],
-    default: "text",
     value: "FORMAT",
     hint:
       "ndjson prints a line of JSON for each record, and the start offset is -s",
-    doc: "Output format",
+    doc:
+      "Output format (default text; with --output-dir, ndjson or what the folder has)",
   },
   "escape-formulas": {
     kind: "switch",
@@ -158,6 +158,12 @@ export const FLAGS = {
     value: "DIR|URL",
     doc:
       "With --group: write each record to exactly one file in this folder, local or s3://",
+  },
+  "folder-by": {
+    kind: "choice",
+    of: ["day", "hour"],
+    doc:
+      "With --output-dir: put the files into Hive-style folders by each record's timestamp, such as dt=2026-12-17/hr=03, in UTC",
   },
   "file-size": {
     kind: "text",
@@ -203,7 +209,17 @@ export const FLAGS = {
   ...connectionFlags,
 } as const;
 
-export type ConsumeFlags = FlagValues<typeof FLAGS>;
+export type GivenFlags = FlagValues<typeof FLAGS>;
+
+export type ConsumeFlags = GivenFlags & {
+  readonly output: NonNullable<GivenFlags["output"]>;
+};
+
+export function withDefaultOutput(flags: GivenFlags): ConsumeFlags {
+  const isExport = flags["output-dir"] !== undefined &&
+    flags.format === undefined;
+  return { ...flags, output: flags.output ?? (isExport ? "ndjson" : "text") };
+}
 
 /** `--count` or `--last`, if given. @throws {UsageError} If another flag contradicts it. */
 export function summaryFlag(flags: ConsumeFlags): string | null {

@@ -3,7 +3,6 @@
 import type { GroupConsumer } from "../../core/client/group_consumer.ts";
 import { DAY_MS, MINUTE_MS } from "../../core/platform/base/units.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { Batches } from "../../core/tools/sinks/batch.ts";
 import type { GroupSink } from "../../core/tools/sinks/group_sink.ts";
 import { MemberCalls } from "../../core/tools/sinks/member_calls.ts";
@@ -48,20 +47,6 @@ export async function openSink(
     const { CommandSink } = await import("./_command_sink.ts");
     return new CommandSink(context, calls, batches, destination);
   }
-  const { host, process } = context, { location } = destination;
-  if (host.disk.stat(location)?.isDirectory === false) {
-    throw new UsageError(`--output-dir: ${location} is a file; name a folder`);
-  }
-  const { FileSink } = await import("./_file_sink.ts");
-  const { openObjectStore } = await import(
-    "../../core/platform/objects/open_store.ts"
-  );
-  const store = await openObjectStore(location, {
-    host,
-    env: (name) => process.env(name),
-  });
-  return new FileSink(context, calls, batches, store, {
-    ...destination,
-    format: flags.output,
-  });
+  const { openFileSink } = await import("./_open_export.ts");
+  return await openFileSink(context, calls, job, destination);
 }

@@ -79,7 +79,9 @@ Deno.test("a power cut at each disk call, and a kill at each moment, lose and re
         sim.restart();
         deepEqual(new Lake().read(sim.host), await recordsOf(cluster));
         lake.read(sim.host);
-        ok(sim.host.disk.list("/lake").every((name) => name.startsWith("t-")));
+        ok(
+          sim.host.disk.list("/lake").every((name) => /^(t-|\.kq$)/.test(name)),
+        );
       }
       ok(crashCount > 8, `only ${crashCount} crashes by ${cause}`);
     }
@@ -196,5 +198,5 @@ Deno.test("a member that resumes after its successor writes the same file", () =
     equal(await next.consume(line, { disk: () => host.disk }).ended, 0);
     equal(await late.ended, 0, late.process.stderr);
     deepEqual(new Lake().read(host), ["0:0:a", "0:1:b", "0:2:c"]);
-    equal(host.disk.list("/lake").length, 2);
+    equal(host.disk.list("/lake").filter((name) => name !== ".kq").length, 2);
   }));

@@ -7,6 +7,8 @@ import type { RecordPrinter } from "./record_printer.ts";
 export interface GroupSink extends RecordPrinter {
   /** Whether a read with an end is complete only when the whole group has committed up to it. */
   readonly isExport: boolean;
+  /** Whether deleted records also end a read that has no end offsets. */
+  readonly failsOnGap?: boolean;
   /** When `take` must be called even without records, on the monotonic clock. */
   readonly dueMs: number;
   /** Runs `print`, after which every record before the consumer's positions has been printed. */
