@@ -42,7 +42,7 @@ export default command({
     with a count and the cause of its last repeat. For leader and ISR changes, the count is the
     number of partitions.
 
-    Each broker keeps its events in memory until it restarts. The command needs no quorum. If a
+    Each broker keeps its recent events across restarts. The command needs no quorum. If a
     broker is down, it prints the events of the others, names that broker, and exits with 1.
     Requires kq brokers.`,
   args: [],

@@ -53,6 +53,8 @@ export class Monitoring {
   onRequest: ((request: EndedRequest) => void) | null = null;
   /** Whether the broker is in controlled shutdown. */
   isStopping = false;
+  /** What stops the broker against its will, such as `the loss of the ACLs`. */
+  failure: string | null = null;
   #stopTicking: () => void = () => {};
 
   constructor(readonly parts: MonitoredParts) {}

@@ -223,6 +223,7 @@ export class BrokerInstance {
   fail(reason: string, error: unknown): void {
     if (this.#hasFailed || this.#isAborted || this.stopped !== null) return;
     this.#hasFailed = true;
+    this.monitoring.failure = reason;
     this.options.logger(
       `The broker stops after ${reason}: ${stackOf(error)}`,
       ERROR,

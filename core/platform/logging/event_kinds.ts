@@ -76,6 +76,12 @@ const ROWS = {
     ...CLUSTER,
     doc: "A broker left the cluster, after a shutdown or a failure.",
   },
+  "broker-crashed": {
+    ...CLUSTER,
+    level: "warn",
+    doc:
+      "A starting broker found that its previous run ended without a clean shutdown. The event's time is the last sign of life of that run, if it is known.",
+  },
   "broker-unreachable": {
     ...CLUSTER,
     level: "warn",
@@ -378,6 +384,8 @@ export interface ClusterEvent {
   readonly identity?: string;
   /** How long before its report it happened. */
   readonly ageMs?: number;
+  /** Whether it has lasted until its report, as an outage has. A filter by time then finds it at either end. */
+  readonly lastsUntilNow?: boolean;
   /** Set if a member has dropped out of `group`. `unassigned` is a member that had not completed its join. */
   readonly departure?: "left" | "timed-out" | "unassigned";
 }

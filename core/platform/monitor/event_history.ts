@@ -14,6 +14,7 @@ import {
   repeatKey,
 } from "../logging/events.ts";
 import { DAY_MS, HOUR_MS, KIB, MINUTE_MS, SECOND_MS } from "../base/units.ts";
+import { sum } from "../base/sum.ts";
 import type { Clock } from "../host/host.ts";
 
 /** 3.75 MiB in all. */
@@ -34,6 +35,8 @@ const KEPT_SHARE = 0.85;
 const MERGED_BYTES_MAX = 100 * KIB;
 /** The partitions of one failover or recovery change in steps that are closer than this. */
 const PARTITIONS_GAP_MS = 10 * SECOND_MS;
+/** More events than a broker can report in a millisecond. */
+const REVISIONS_PER_MS = 1000;
 
 /** An event and its repeats. Times are since 1970. */
 export interface EventEntry {
@@ -58,8 +61,15 @@ interface Area {
   droppedMs: number;
 }
 
-export class EventHistory {
+/** The history of a broker's earlier runs. */
+export interface SavedHistory {
   readonly startedMs: number;
+  readonly droppedMs: Partial<Record<EventArea, number>>;
+  readonly entries: readonly EventEntry[];
+}
+
+export class EventHistory {
+  #startedMs: number;
   /** Gets each event before it merges with its repeats. */
   onAdd: ((event: ClusterEvent) => void) | null = null;
   readonly #clock: Pick<Clock, "wallMs">;
@@ -67,14 +77,90 @@ export class EventHistory {
   /** The latest entry of each repeat key. */
   readonly #latest = new Map<string, EventEntry>();
   #revision = 0;
+  /** Entries up to this id are of earlier runs, and take no repeats. */
+  #restoredId = 0;
 
   constructor(clock: Pick<Clock, "wallMs">) {
     this.#clock = clock;
-    this.startedMs = Math.floor(clock.wallMs());
+    this.#startedMs = Math.floor(clock.wallMs());
+  }
+
+  /** When the history began. */
+  get startedMs(): number {
+    return this.#startedMs;
+  }
+
+  /** Rises with each event. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** The memory that the entries take. */
+  get sizeBytes(): number {
+    return sum(Array.from(this.#areas.values(), (area) => area.sizeBytes));
+  }
+
+  /**
+   * Puts the entries of earlier runs before those of this run. Call it once, before any client reads.
+   *
+   * @returns The revision after which all entries are of this run.
+   */
+  restore(
+    { startedMs = Infinity, droppedMs = {}, entries }:
+      & Partial<SavedHistory>
+      & Pick<SavedHistory, "entries">,
+  ): number {
+    // A client that follows may know revisions that a crash has lost, so no run repeats another's.
+    const base = this.#restoredId = entries.reduce(
+      (max, { revision }) => Math.max(max, revision),
+      Math.floor(this.#clock.wallMs()) * REVISIONS_PER_MS,
+    );
+    const own = this.changedAfter(0).map((entry) => ({
+      ...entry,
+      id: base + entry.id,
+      revision: base + entry.revision,
+    }));
+    this.#revision += base;
+    this.#startedMs = Math.min(this.#startedMs, startedMs);
+    this.#areas.clear();
+    for (const entry of [...entries, ...own].sort((a, b) => a.id - b.id)) {
+      const area = this.#area(EVENT_KINDS[entry.event.kind].area);
+      area.entries.push(entry);
+      area.sizeBytes += entry.sizeBytes;
+      this.#latest.set(entry.key, entry);
+      if (startedMs === Infinity) {
+        this.#startedMs = Math.min(this.#startedMs, entry.firstMs);
+      }
+    }
+    for (const [name, area] of this.#areas) {
+      area.droppedMs = droppedMs[name] ?? -1;
+      if (area.sizeBytes > AREA_BYTES[name]) {
+        this.#shrink(area, AREA_BYTES[name]);
+      }
+    }
+    return base;
+  }
+
+  /** What `restore` needs besides the entries. */
+  summary(): Omit<SavedHistory, "entries"> {
+    return {
+      startedMs: this.#startedMs,
+      droppedMs: Object.fromEntries(
+        Array.from(this.#areas, ([name, area]) => [name, area.droppedMs]),
+      ),
+    };
+  }
+
+  /** The entries that are new or have repeated after a revision. */
+  changedAfter(revision: number): Readonly<EventEntry>[] {
+    if (revision >= this.#revision) return [];
+    return [...this.#areas.values()].flatMap(({ entries }) =>
+      entries.filter((entry) => entry.revision > revision)
+    );
   }
 
   add(whole: ClusterEvent): void {
-    const { topics, ageMs = 0, ...event } = boundedEvent(whole);
+    const { topics, ageMs = 0, lastsUntilNow, ...event } = boundedEvent(whole);
     this.onAdd?.(event);
     const atMs = Math.floor(this.#clock.wallMs() - ageMs);
     const name = EVENT_KINDS[event.kind].area;
@@ -82,7 +168,10 @@ export class EventHistory {
     const key = repeatKey(whole);
     const revision = ++this.#revision;
     let entry = this.#latest.get(key);
-    if (entry === undefined || !takesRepeat(entry, atMs)) {
+    if (
+      entry === undefined || entry.id <= this.#restoredId ||
+      !takesRepeat(entry, atMs)
+    ) {
       entry = {
         id: revision,
         revision,
@@ -105,7 +194,11 @@ export class EventHistory {
     const json = JSON.stringify(event);
     entry.event = JSON.parse(json);
     entry.revision = revision;
-    entry.lastMs = Math.max(entry.lastMs, atMs);
+    entry.lastMs = Math.max(
+      entry.lastMs,
+      atMs,
+      lastsUntilNow ? Math.floor(atMs + ageMs) : 0,
+    );
     entry.count++;
     if (topics) {
       entry.topicsJson = encodeTopics([...topicsOf(entry), ...topics]);

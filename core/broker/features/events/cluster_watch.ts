@@ -58,6 +58,13 @@ export class ClusterWatch {
   stop(): void {
     this.#stopFollowing();
     this.#flush();
+    const { cluster, monitoring: { parts, failure } } = this.#broker;
+    const own = { id: cluster.brokerId, epoch: cluster.brokerEpoch };
+    // The log has its own lines for this.
+    parts.events.add({
+      ...stopEvent(own, "controlled"),
+      ...failure !== null && { cause: `it stopped after ${failure}` },
+    });
   }
 
   #brokersChanged(before: ClusterImage, after: ClusterImage): void {

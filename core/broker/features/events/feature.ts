@@ -1,4 +1,4 @@
-// Serves the broker's event history and load history, and finds the events that no state
+// Saves and serves the broker's event history and load history, and finds the events that no state
 // machine reports. It samples once a second, so that Produce and Fetch do no work for it.
 
 import { logEvent, logEvents } from "../../../platform/logging/events.ts";
@@ -7,6 +7,7 @@ import type { BrokerFeature } from "../../api/feature.ts";
 import { ClusterWatch } from "./cluster_watch.ts";
 import { watchedApi } from "./coordinator_requests.ts";
 import { describeEvents } from "./describe_events.ts";
+import { EventFile } from "./event_file.ts";
 import { describeLoadHistory, LoadHistory } from "./load_history.ts";
 import { QuorumWatch } from "./quorum_watch.ts";
 import { SlowDisks } from "./slow_disks.ts";
@@ -19,7 +20,9 @@ export const eventsFeature: BrokerFeature = {
   apis: [describeEvents, describeLoadHistory],
   start: ({ broker, peers, session }) => {
     const { host: { clock }, logger, brokerId } = broker;
+    const file = new EventFile(broker);
     const cluster = new ClusterWatch(broker, session);
+    file.tick();
     const quorum = new QuorumWatch(broker);
     const load = new LoadHistory(clock, broker.metrics.allTopics);
     const unread = new UnreadRecords(broker, peers);
@@ -49,6 +52,7 @@ export const eventsFeature: BrokerFeature = {
       ]);
       load.tick();
       unread.tick(nowMs);
+      file.tick();
     };
     let cancel = clock.after(TICK_MS, tick);
     const stopListening = broker.host.threads?.watchdog.onStall((cause) =>
@@ -61,6 +65,7 @@ export const eventsFeature: BrokerFeature = {
         cancel();
         stopListening?.();
         cluster.stop();
+        file.close(broker.monitoring.failure === null);
       },
     };
   },

@@ -196,7 +196,7 @@ const STOP_CAUSES: Readonly<Record<StopKind, string>> = {
 };
 
 export function stopEvent(
-  { id, epoch }: BrokerImage,
+  { id, epoch }: Pick<BrokerImage, "id" | "epoch">,
   stop: StopKind,
 ): ClusterEvent {
   return {

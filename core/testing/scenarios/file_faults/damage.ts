@@ -154,6 +154,7 @@ const FIELDS: Record<string, Edits> = {
     ...numbers("broker epoch", /\d+(?=})/),
   },
   ".kq-boot": ANY_BYTE,
+  ".kq-events": ANY_BYTE,
   ".kq-journal.a": ANY_BYTE,
   ".kq-journal.b": ANY_BYTE,
   ".kq-manifest": ANY_BYTE,

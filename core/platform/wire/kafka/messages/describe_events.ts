@@ -15,7 +15,7 @@ export const describeEventsRequest = message({
   versions: [0, 0],
   flexibleSince: 0,
   fields: {
-    /** From the previous response. They are ignored if the broker has restarted since. */
+    /** From the previous response. They are ignored if the broker has lost its history since. */
     startedMs: { type: "int64", default: -1 },
     revision: { type: "int64", default: 0 },
     sinceMs: { type: "int64", default: 0 },
