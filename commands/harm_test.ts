@@ -226,6 +226,20 @@ const ROWS: readonly Row[] = [
     harmless: "topic erase $T --where value.customer!=1 --yes",
   },
   {
+    harm: "make records undecodable for good",
+    flag: "yes",
+    effect: "consume $T --until-end --decode auto",
+    setup: [
+      'schema register $T-key - --type AVRO <<< {"type":"enum","name":"K$T","symbols":["A"]}',
+      'schema register $T-value - --type AVRO <<< {"type":"enum","name":"V$T","symbols":["A"]}',
+      'produce $T --encode value <<< "A"',
+      "schema delete $T-key",
+      "schema delete $T-value",
+    ],
+    harmful: "schema delete $T-value --permanent",
+    harmless: "schema delete $T-key --permanent",
+  },
+  {
     harm: "leave records behind",
     flag: "force",
     effect: "mirror status --topics $T -t $T -o ndjson",
@@ -251,7 +265,7 @@ const WITHOUT_HARM = `
   fault add, fault clear, fault move-leader, fault pause, fault rebalance, fault restart,
   fault resume, fault start, fault stop, group delete, kraft export, log purge, log verify,
   mirror return, offset delete, perf produce, quota set, quota unset, reassign cancel,
-  reassign execute, schema compat, schema delete, schema register, topic create, topic delete,
+  reassign execute, schema compat, schema register, topic create, topic delete,
   topic purge, topic undelete, txn abort, user create, user delete, user rotate, zk acl, zk create,
   zk delete, zk secure, zk set`.trim().split(/,\s+/);
 

@@ -151,8 +151,10 @@ async function printAll(
   const incomplete = leftCount > 0 || byTime !== null
     ? incompleteRead([...reader.missing, ...loop.held], loop.offline)
     : incompleteRead(reader.missing);
-  // Ctrl-C is the normal end of a read that has no end offsets.
+  // Ctrl-C is the normal end of a read that has no end offsets. The records before an open
+  // transaction are all that any reader of committed records gets, so they are printed.
   const hasFailed = incomplete !== null && !loop.allowsPartial &&
+    reader.missing.length + loop.offline.length > 0 &&
     loop.readings.every(({ to }) => to < Infinity);
   if (hasFailed && printer.isAtomic) throw incomplete;
   await printer.end();

@@ -217,9 +217,7 @@ export default command({
       sources.close();
       await producer?.close();
       for (const line of redrive.unsent.lines()) context.fail(line);
-      search.missingFieldWarnings().forEach((line) => context.note(line));
-      const unread = search.incomplete;
-      if (unread !== null) context.fail(unread.message);
+      search.report(context);
       // What was sent is printed after an error too.
       await printRows(context.out, flags.output, {
         columns: [

@@ -250,12 +250,8 @@ export default command({
             output: flags.output,
           });
         }),
-    ).finally(() => {
-      search?.missingFieldWarnings().forEach((line) => context.note(line));
-      // A resumed copy starts after these records, so an error must not hide them.
-      const unread = search?.incomplete;
-      if (unread) context.fail(unread.message);
-    });
+      // A resumed copy starts after the unread records, so an error must not hide them.
+    ).finally(() => search?.report(context));
   },
 });
 

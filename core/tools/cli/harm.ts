@@ -16,6 +16,7 @@ export type Harm =
   | "select the wrong records"
   | "write records that expire at once"
   | "write records that consumers cannot decode"
+  | "make records undecodable for good"
   | "take a row for the header"
   | "send numbers as text"
   | "skip unread records"

@@ -1,4 +1,4 @@
-// The types that `TopicContents` shares with its lookups, its encoders and its callers.
+// What `TopicContents` shares with its lookups, its encoders and its callers.
 
 import type { SchemaKind } from "../../processing/schemas/schema.ts";
 import type { RegisteredSchema } from "../../processing/schemas/store.ts";
@@ -9,6 +9,9 @@ import type {
   Side,
 } from "../cli/formats/content_types.ts";
 import type { PrintedRecord } from "../cli/formats/printed_record.ts";
+
+/** The size of a Java long. Each one from 2^24 to 2^56 begins like a schema id. */
+export const LONG_BYTES = 8;
 
 export interface ContentFlags {
   readonly "key-type"?: ContentType;

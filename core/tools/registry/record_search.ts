@@ -11,6 +11,7 @@ import {
   FRAME_BYTES,
   likelySchemaId,
 } from "../../processing/schemas/framing.ts";
+import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { formatBytes } from "../cli/expressions/rate_expression.ts";
 import {
@@ -32,6 +33,7 @@ import { ExitError, UsageError } from "../cli/usage_error.ts";
 import {
   type ContentFlags,
   decodeFailure,
+  LONG_BYTES,
   type SchemaAccess,
 } from "./content_access.ts";
 import { TopicContents } from "./topic_contents.ts";
@@ -47,7 +49,6 @@ export interface SearchFlags extends ContentFlags {
 }
 
 const BRACE = 0x7b;
-const LONG_BYTES = 8;
 
 export class RecordSearch {
   readonly #flags: SearchFlags;
@@ -140,10 +141,19 @@ export class RecordSearch {
   get incomplete(): ExitError | null {
     return this.#unread && new ExitError(
       ExitCode.FAILED,
-      `the result is incomplete: could not search ${
-        counted(this.#unread.count, "record")
-      }; ${this.#unread.first}`,
+      `the result is incomplete: ${this.#unreadText}`,
     );
+  }
+
+  get #unreadText(): string {
+    const { count, first } = this.#unread!;
+    return `could not search ${counted(count, "record")}; ${first}`;
+  }
+
+  /** Warns of missing fields, and marks the command's result as incomplete if records were not read. */
+  report(context: Pick<CommandContext, "note" | "incomplete">): void {
+    for (const line of this.missingFieldWarnings()) context.note(line);
+    if (this.#unread !== null) context.incomplete(this.#unreadText);
   }
 
   /** The size of the record that was tested last. */

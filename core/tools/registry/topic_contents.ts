@@ -17,18 +17,16 @@ import {
 } from "../cli/formats/content_types.ts";
 import type { PrintedRecord } from "../cli/formats/printed_record.ts";
 import { UsageError } from "../cli/usage_error.ts";
-import type {
-  Content,
-  ContentEncoder,
-  ContentFlags,
-  SchemaAccess,
+import {
+  type Content,
+  type ContentEncoder,
+  type ContentFlags,
+  LONG_BYTES,
+  type SchemaAccess,
 } from "./content_access.ts";
 import type { SchemaLookups } from "./schema_lookups.ts";
 
 export const OFFSETS_TOPIC = "__consumer_offsets";
-
-/** The size of a Java long. Each one from 2^24 to 2^56 begins like a schema id. */
-const LONG_BYTES = 8;
 
 export class TopicContents {
   /** The types that flags declare. */

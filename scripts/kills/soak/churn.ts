@@ -76,7 +76,7 @@ export function startChurn(
     await Deno.writeTextFile(file, JSON.stringify(schema));
     await kq(`schema register subject-${round} ${file}`);
     await kq(`schema delete subject-${round}`);
-    await kq(`schema delete subject-${round} --permanent`);
+    await kq(`schema delete subject-${round} --permanent --yes`);
   });
 
   activities.repeat("console", 15_000, async () => {
