@@ -20,8 +20,9 @@ export default withBackupSource(command({
     compare it as text: key == 1.1 also matches 1.10, key == "1.1" does not. contains finds text as --grep
     does, and in an array a whole item.
 
-    A search decodes keys and values that have a schema, and fails if it cannot. It prints the stored
-    bytes, unless you pass --decode.
+    A search decodes keys and values that have a schema, and prints the stored bytes unless you pass
+    --decode. Other binary data, such as Java's numbers, needs --key-type or --value-type. If a search
+    cannot compare some records, it prints the other matches, counts those records, and exits with 1.
 
     --since and --until test each record's timestamp, so they read to the end of each partition.
     --from-offset @TIME and --to-offset @TIME are offsets, and read only the records between them.

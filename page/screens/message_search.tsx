@@ -1,10 +1,10 @@
 // The form that selects a topic's records, and the equivalent `kq consume` call.
 
 import type { Call, CallFlags } from "../../core/platform/base/command_call.ts";
-import { NUMBER_TYPES } from "../../core/tools/cli/formats/java_numbers.ts";
 import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { link, type Params } from "../place.ts";
 import { instantOf, localText, TIME_EXAMPLE, withTimes } from "../time.ts";
+import { TYPES } from "./topic_schemas.ts";
 
 export { TIME_EXAMPLE, withZone } from "../time.ts";
 
@@ -35,11 +35,6 @@ const USUAL = {
 export type Search = typeof USUAL;
 
 export const OFFSETS_TOPIC = "__consumer_offsets";
-
-const TYPES = [
-  ["", "any"],
-  ...NUMBER_TYPES.map((type) => [type, `Java ${type}`] as const),
-] as const;
 
 const STARTS = [
   ["end", "the newest"],

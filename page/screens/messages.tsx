@@ -29,7 +29,12 @@ import {
   Pages,
   RESUME_NOTE,
 } from "./message_pages.tsx";
-import { type Side, SIDES, useTopicSchemas } from "./topic_schemas.ts";
+import {
+  isConverted,
+  type Side,
+  SIDES,
+  useTopicSchemas,
+} from "./topic_schemas.ts";
 
 export interface Message {
   readonly topic: string;
@@ -150,7 +155,9 @@ function Records({ params }: { params: Params }) {
     ? found.rows.toSorted((a, b) => a.timestamp - b.timestamp).reverse()
     : found.rows;
   const encoded = SIDES.filter((side) =>
-    schemas.sides.includes(side) || search[`${side}Type`] ||
+    (search[`${side}Type`]
+      ? isConverted(search[`${side}Type`])
+      : schemas.sides.includes(side)) ||
     search.topic === OFFSETS_TOPIC ||
     rows.some(({ decoded }) => decoded?.includes(side))
   );

@@ -1,11 +1,28 @@
 // Finds out whether a topic's keys and values have a registered schema.
 
+import { NUMBER_TYPES } from "../../core/tools/cli/formats/java_numbers.ts";
 import { failureOf } from "../parts/card.tsx";
 import { type Output, runToEnd, useCall } from "../use_call.ts";
 
 export type Side = "key" | "value";
 
 export const SIDES: readonly Side[] = ["key", "value"];
+
+/** The choices for `--key-type` and `--value-type`. */
+export const TYPES = [
+  ["", "any"],
+  ["schema", "schema"],
+  ["json", "JSON"],
+  ["text", "text"],
+  ...NUMBER_TYPES.map((type) => [type, `Java ${type}`] as const),
+  ["hex", "bytes in hex"],
+  ["bytes", "stored bytes"],
+] as const;
+
+/** Whether the page shows a key or value of this type in another form than it is stored in. */
+export function isConverted(type: string): boolean {
+  return !["", "json", "text", "bytes"].includes(type);
+}
 
 export interface TopicSchemas {
   /** The sides with a subject named `TOPIC-key` or `TOPIC-value`. */

@@ -288,9 +288,12 @@ export class RecordSearch {
       return `${place} has fields: compare one of them, as in --where '${side}.id == 42'`;
     }
     if (cause !== "binary") {
-      const isDeclared = this.#contents.declared[side] !== undefined;
-      return decodeFailure(record, side, cause.problem) +
-        (isDeclared ? "" : `; ${this.#schemaAdvice(side)}`);
+      const advice = this.#contents.declared[side] === undefined
+        ? this.#schemaAdvice(side)
+        : this.#flags[`${side}-type`] === undefined
+        ? "--decode auto compares such a record as it is"
+        : `check --${side}-type`;
+      return `${decodeFailure(record, side, cause.problem)}; ${advice}`;
     }
     const bytes = record[side]!;
     const types = [
