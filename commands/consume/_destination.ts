@@ -44,9 +44,13 @@ export function destinationOf(
       ["folder-by", location !== undefined, "--output-dir"],
       ["batch-size", hasCommand, "a command after --"],
       ["batch-age", hasCommand, "a command after --"],
+      ["dead-letter-topic", hasCommand, "a command after --"],
+      ["reject-code", hasCommand, "a command after --"],
+      ["job-timeout", hasCommand, "a command after --"],
+      ["max-backoff", hasCommand, "a command after --"],
     ] as const
   ) {
-    if (flags[flag] === undefined || isMet) continue;
+    if ([flags[flag] ?? []].flat().length === 0 || isMet) continue;
     throw new UsageError(`--${flag} needs ${need}`);
   }
   if (location === undefined && !hasCommand) return null;

@@ -13,10 +13,34 @@ import {
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { contentFlags } from "../../core/tools/cli/args/content_flags.ts";
 import { searchFlags } from "../../core/tools/cli/args/search_flags.ts";
+import { jobFlags } from "../../core/tools/cli/args/job_flags.ts";
 import { parquetFlags } from "../../core/tools/cli/args/parquet_flags.ts";
 
 export const FLAGS = {
+  partition: {
+    heading: "Choose what to read",
+    kind: "whole",
+    short: "p",
+    also: ["partitions"],
+    min: 0,
+    many: true,
+    doc: "Only this partition; same as TOPIC:N",
+  },
+  regex: {
+    kind: "switch",
+    short: "r",
+    doc: "Treat the names as regular expressions",
+  },
+  "allow-hidden": listingFlags["allow-hidden"],
+  "isolation-level": {
+    kind: "choice",
+    of: ["read_uncommitted", "read_committed"],
+    doc:
+      "With read_committed (default), a read with an end waits for open transactions " +
+      "for --timeout, and then exits with 5; read_uncommitted also prints open and aborted ones",
+  },
   "from-offset": {
+    heading: "Start and stop",
     kind: "text",
     short: "s",
     also: ["offset"],
@@ -53,7 +77,6 @@ export const FLAGS = {
     kind: "switch",
     doc: "Exit with 0 even if some records up to the end could not be read",
   },
-  "allow-hidden": listingFlags["allow-hidden"],
   "max-messages": {
     kind: "whole",
     short: "n",
@@ -61,7 +84,12 @@ export const FLAGS = {
     value: "N",
     doc: "Stop after N records",
   },
+  "idle-timeout": {
+    kind: "duration",
+    doc: "Exit with 5 if no record arrives for this long",
+  },
   last: {
+    heading: "Count, sort and search",
     kind: "whole",
     also: ["tail"],
     min: 1,
@@ -90,24 +118,8 @@ export const FLAGS = {
     value: "N",
     doc: "Stop after scanning N records, printed or not",
   },
-  "idle-timeout": {
-    kind: "duration",
-    doc: "Exit with 5 if no record arrives for this long",
-  },
-  partition: {
-    kind: "whole",
-    short: "p",
-    also: ["partitions"],
-    min: 0,
-    many: true,
-    doc: "Only this partition; same as TOPIC:N",
-  },
-  regex: {
-    kind: "switch",
-    short: "r",
-    doc: "Treat the names as regular expressions",
-  },
   group: {
+    heading: "Read as a group",
     kind: "text",
     short: "g",
     doc: "Join this consumer group: resume from its offsets and commit what " +
@@ -125,14 +137,8 @@ export const FLAGS = {
     kind: "switch",
     doc: "Treat --group as a share group, and acknowledge each printed record",
   },
-  "isolation-level": {
-    kind: "choice",
-    of: ["read_uncommitted", "read_committed"],
-    doc:
-      "With read_committed (default), a read with an end waits for open transactions " +
-      "for --timeout, and then exits with 5; read_uncommitted also prints open and aborted ones",
-  },
   format: {
+    heading: "Format the output",
     kind: "text",
     short: "f",
     doc: "Record format, such as '%k: %v\\n' (default '%v\\n')",
@@ -150,10 +156,11 @@ export const FLAGS = {
   "escape-formulas": {
     kind: "switch",
     doc:
-      "With -o csv, which always escapes formulas: escape control characters too",
+      "With -o csv: escape control characters too, and formulas also for a command",
   },
   ...parquetFlags,
   "output-dir": {
+    heading: "Export to files",
     kind: "text",
     value: "DIR|URL",
     doc:
@@ -176,18 +183,27 @@ export const FLAGS = {
       "With --output-dir: write a file this long after its first record was read (default 10m)",
   },
   "batch-size": {
+    heading: "Load with a command after --",
     kind: "whole",
     min: 1,
     value: "N",
     doc:
-      "With a command: give it at most N records at once (default 10000), and about 16 MiB",
+      "Give the command at most N records at once (default 10000), and about 16 MiB",
   },
   "batch-age": {
     kind: "duration",
     doc:
-      "With a command: run it this long after the batch's first record was read (default 1s)",
+      "Run the command this long after the batch's first record was read (default 1s)",
   },
+  "dead-letter-topic": {
+    kind: "text",
+    value: "TOPIC",
+    doc:
+      "Write a record that keeps failing to this topic, and continue; the topic is created if it is missing",
+  },
+  ...jobFlags,
   decode: {
+    heading: "Decode",
     kind: "text",
     value: "value|key|both|auto|none",
     doc:

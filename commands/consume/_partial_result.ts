@@ -20,3 +20,14 @@ export function exitCodeOfRead(
   context.note(incomplete.message);
   return ExitCode.DONE;
 }
+
+/** SIGTERM is the normal end of a read that has no other. A read with an end is incomplete instead. */
+export function exitCodeAfterSignal(
+  { interrupted }: CommandContext,
+  code: number,
+  { hasEnd, countMax }: { readonly hasEnd: boolean; readonly countMax: number },
+): number {
+  const isClean = code === ExitCode.INTERRUPTED &&
+    interrupted.reason === "SIGTERM" && !hasEnd && countMax === Infinity;
+  return isClean ? ExitCode.DONE : code;
+}

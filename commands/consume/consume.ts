@@ -6,6 +6,7 @@ import { FLAGS } from "./_flags.ts";
 import { anyOf, chosenPartitions } from "./_topic_choice.ts";
 import { type ReadJob, readJob } from "./_read_job.ts";
 import { withDecoder } from "../../core/tools/sinks/record_printer.ts";
+import { exitCodeAfterSignal } from "./_partial_result.ts";
 import { readDirectly } from "./_direct_consume.ts";
 
 export default withBackupSource(command({
@@ -39,14 +40,21 @@ export default withBackupSource(command({
     is written early.
 
     With -- COMMAND after the topics, the command gets each batch on standard input, as a whole
-    document in the output format. The batch is committed after exit code 0; any other stops kq. After
-    a crash, the command can get the last batch's records again. SIGTERM waits for the command.
+    document in the output format. The batch is committed if the command reads it to the end and
+    exits with 0. After a crash, the command can get the last batch's records again. SIGTERM waits for
+    the command. -o csv gives a command the values without apostrophes.
+
+    A failed batch is retried, and then halved until one record is left, so the command should load
+    all of a batch or nothing. The records before that record are committed, and kq stops. With
+    --dead-letter-topic it continues, if a later record succeeds. If the next 100 fail too, kq assumes
+    an outage and waits, with --until-end for about three minutes. A record that --reject-code rejects
+    becomes a dead letter at once.
 
     --last compares the last N records of each partition. With a search or a range, it
     compares all records that match.
 
     A read without an end waits through an outage of the brokers or the schema registry, unless you
-    pass --timeout.
+    pass --timeout. SIGTERM ends it with exit code 0. A read that is stopped before its end exits with 130.
 
     With --share, a new group starts at the end. --from-beginning sets the group's
     share.auto.offset.reset=earliest, and --until-end waits until the group has no lag. A group
@@ -75,6 +83,7 @@ export default withBackupSource(command({
     "kq consume orders --group billing",
     "kq consume orders --group lake --output-dir lake -o parquet --until-end",
     "kq consume orders --group loader -o ndjson -- ./load-batch",
+    "kq consume orders -g loader --dead-letter-topic dlq.orders -- ./load-batch",
     "kq consume emails --share --group mailers -n 10",
     "kq consume orders --isolation-level read_uncommitted --until-end",
   ],
@@ -84,14 +93,14 @@ export default withBackupSource(command({
     const topicCount = args.length - trailingCount || args.length;
     const topics = args.slice(0, topicCount);
     const job = await readJob(context, flags, topics, args.slice(topicCount));
-    if (!job.commits || job.group === undefined) {
-      return await readDirectly(context, job);
-    }
-    return await (flags.share ? joinShareGroup : joinGroup)(
-      context,
-      job,
-      job.group,
-    );
+    const code = !job.commits || job.group === undefined
+      ? await readDirectly(context, job)
+      : await (flags.share ? joinShareGroup : joinGroup)(
+        context,
+        job,
+        job.group,
+      );
+    return exitCodeAfterSignal(context, code, job);
   },
 }));
 
@@ -128,7 +137,7 @@ async function joinGroup(
   const { readAsGroup } = await import("./_group_consume.ts");
   const { openSink, tuneForSink } = await import("./_open_sink.ts");
   config.set("group.id", group);
-  if (job.destination !== null) tuneForSink(config);
+  if (job.destination !== null) tuneForSink(config, job.destination);
   return await readAsGroup(context, {
     config,
     openSink: (context, consumer) => openSink(context, consumer, job),

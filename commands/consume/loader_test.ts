@@ -28,21 +28,39 @@ function withTopic(
 const LOAD = "t -g db --batch-size 2 --until-end";
 
 Deno.test(
-  "a failed batch stops kq, is named, and is the first batch of the next run",
-  withTopic(async (_, machine) => {
-    const failing = loader((input) => input.includes("c") ? 3 : 0);
-    const { ended, process } = machine.consume(`${LOAD} -- cat`, failing);
-    equal(await ended, 1);
-    match(
-      process.stderr,
-      /^kq consume: cat exited with 3 for t:0 offsets 2 to 3; /,
-    );
-    deepEqual(failing.inputs, ["a\nb\n", "c\nd\n"]);
-    const next = loader();
-    for (let run = 0; run < 2; run++) {
-      equal(await machine.consume(`${LOAD} -- cat`, next).ended, 0);
-    }
-    deepEqual(next.inputs, ["c\nd\n", "e\n"]);
+  "a command gets CSV without apostrophes, unless it asks for them",
+  withTopic(async (cluster, machine) => {
+    await cluster.kq("produce t", "=1+1\n");
+    const csv = loader();
+    await machine.consume("t -g a --until-end -o csv -- cat", csv).ended;
+    await machine.consume(
+      "t -g b --until-end -o csv --escape-formulas -- cat",
+      csv,
+    ).ended;
+    match(csv.inputs[0], /,=1\+1\n$/);
+    match(csv.inputs[1], /'=1\+1/);
+  }),
+);
+
+Deno.test(
+  "a command that outlasts max.poll.interval.ms gets each batch once",
+  withTopic(async (cluster, machine) => {
+    const slow = loader(() => cluster.sleep(30_000).then(() => 0));
+    const line = `${LOAD} -X max.poll.interval.ms=10000 -- cat`;
+    equal(await machine.consume(line, slow).ended, 0);
+    deepEqual(slow.inputs, ["a\nb\n", "c\nd\n", "e\n"]);
+  }),
+);
+
+Deno.test(
+  "SIGTERM before the end of a read is no success",
+  withTopic(async (cluster, machine) => {
+    const slow = loader(() => cluster.sleep(10_000).then(() => 0));
+    const { ended, process } = machine.consume(`${LOAD} -- cat`, slow);
+    await cluster.sleep(5000);
+    process.signal("SIGTERM");
+    equal(await ended, 130);
+    equal(await cluster.kq("consume t -g db --until-end"), "c\nd\ne\n");
   }),
 );
 
@@ -102,7 +120,7 @@ Deno.test(
     await cluster.sleep(2000);
     await cluster.kq("produce t", "f\n");
     process.signal("SIGTERM");
-    equal(await ended, 130);
+    equal(await ended, 0);
     deepEqual(slow.inputs, ["a\nb\nc\nd\ne\n"]);
     equal(await cluster.kq("consume t -g db --until-end"), "f\n");
   }),
@@ -116,6 +134,9 @@ Deno.test(
         ["t -- cat", 2, /needs a group/],
         ["t -g db -- ./missing", 127, /cannot run "\.\/missing"/],
         ["t -g db --output-dir /lake -- cat", 2, /mutually exclusive/],
+        ["t -g db --job-timeout 1s", 2, /needs a command/],
+        ["t -g db --reject-code 3", 2, /needs a command/],
+        ["t -g db --dead-letter-topic t -- cat", 2, /also reads t/],
         ["t -g db --share -- cat", 2, /mutually exclusive/],
       ] as const
     ) {

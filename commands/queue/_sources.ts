@@ -64,6 +64,15 @@ export class SourceCheck {
       }
     }
     const [{ error, value }] = await this.#admin.listShareGroupOffsets([group]);
+    if (!value?.length && this.#named.groups.includes(group)) {
+      // A loader has a consumer group. Only a user who may read a topic can commit its offsets.
+      const [committed] = await this.#admin.listGroupOffsets([
+        { group, partitions: null },
+      ]);
+      if (committed.value?.length) {
+        return new Set(committed.value.map(({ topic }) => topic));
+      }
+    }
     if (error !== null) return `cannot describe ${name}: ${errorText(error)}`;
     // A subscription needs only Describe on the topic, and starts an added partition at 0.
     // Any other start offset comes from a fetch or a reset, which need Read.

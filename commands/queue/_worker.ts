@@ -7,10 +7,8 @@ import type { ShareReader } from "../../core/tools/queues/share_reading.ts";
 import { decodeUtf8Lossy } from "../../core/platform/base/bytes.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import {
-  type AcknowledgeType,
   ShareConsumer,
   type ShareRecord,
 } from "../../core/client/share/share_consumer.ts";
@@ -19,24 +17,20 @@ import {
   deliveryText,
   RecordFates,
 } from "../../core/client/share/record_fates.ts";
+import type {
+  JobOutcome,
+  JobRules,
+} from "../../core/tools/queues/job_rules.ts";
 import type { Job } from "../../core/platform/host/host.ts";
 
 const POLL_MS = 500;
-/** Between SIGTERM and SIGKILL. */
-const KILL_AFTER_MS = 5000;
-/** How often a stopped job is checked for remaining processes. */
-const EXIT_POLL_MS = 50;
-/** A shell's exit codes for a command that is not executable, or not found. */
-const CANNOT_RUN_CODES = [126, 127];
 /** Linux limits one variable to 128 KiB. */
 const VARIABLE_MAX_CHARS = 32_000;
 
 interface WorkerOptions {
   readonly group: string;
-  readonly backoffMaxMs: number;
+  readonly rules: JobRules;
   readonly concurrency: number;
-  readonly rejectCodes: readonly number[];
-  readonly jobTimeoutMs: number | null;
   readonly jobsMax: number;
   readonly untilEmpty: boolean;
   /** Whether the user has accepted that failed jobs are discarded. */
@@ -51,10 +45,8 @@ interface RunningJob {
   readonly stop: (reason: string) => void;
 }
 
-interface JobOutcome {
+interface RecordOutcome extends Pick<JobOutcome, "type" | "reason"> {
   readonly record: ShareRecord;
-  readonly type: Exclude<AcknowledgeType, "renew">;
-  readonly reason: string;
 }
 
 export class Worker {
@@ -91,7 +83,8 @@ export class Worker {
     this.#fates = new RecordFates(reader.consumer.cluster, options.group);
     this.#backoff = new FailureBackoff({
       clock: context.host.clock,
-      maxMs: options.backoffMaxMs,
+      maxMs: options.rules.backoffMaxMs,
+      mayDiscard: options.mayDiscard,
       fates: this.#fates,
       held: ShareConsumer.heldRecordsOf(reader.consumer),
       warn: (message) => context.note(message),
@@ -257,9 +250,8 @@ export class Worker {
     ]);
   }
 
-  async #runJob(record: ShareRecord): Promise<JobOutcome> {
-    const { clock } = this.#context.host;
-    const { jobTimeoutMs, rejectCodes, startJob } = this.#options;
+  async #runJob(record: ShareRecord): Promise<RecordOutcome> {
+    const { rules, startJob } = this.#options;
     let job: Job;
     try {
       job = startJob(record);
@@ -267,56 +259,13 @@ export class Worker {
       this.#failure ??= asError(error);
       return { record, type: "release", reason: "the job did not start" };
     }
-    const timers: (() => void)[] = [];
-    let stopReason: string | null = null;
-    let isKilled = false;
-    const stopJob = (reason: string) => {
-      stopReason ??= reason;
-      job.signal("SIGTERM");
-      timers.push(clock.after(KILL_AFTER_MS, () => {
-        isKilled = true;
-        job.signal("SIGKILL");
-      }));
-    };
-    if (jobTimeoutMs !== null) {
-      timers.push(
-        clock.after(
-          jobTimeoutMs,
-          () => stopJob(`timed out after ${jobTimeoutMs} ms`),
-        ),
-      );
-    }
-    const running: RunningJob = { record, stop: stopJob };
+    const { outcome, stop } = rules.supervise(job);
+    const running: RunningJob = { record, stop };
     this.#running.set(recordId(record), running);
-    const code = await job.ended;
-    // The job's children must not work on a record that is delivered again.
-    while (stopReason !== null && !isKilled && job.signal(0)) {
-      await new Promise<void>((resolve) => clock.after(EXIT_POLL_MS, resolve));
-    }
+    const { type, reason, fatal = null } = await outcome;
     this.#running.delete(recordId(record));
-    record = running.record;
-    for (const cancel of timers) cancel();
-    // A program may exit with 0 on SIGTERM although its work is not done.
-    if (stopReason !== null) {
-      return { record, type: "release", reason: stopReason };
-    }
-    const type = code === 0
-      ? "accept"
-      : rejectCodes.includes(code)
-      ? "reject"
-      : "release";
-    this.#hasSucceeded ||= type === "accept";
-    // A broken script would use up the delivery attempts of every record.
-    if (
-      type === "release" && CANNOT_RUN_CODES.includes(code) &&
-      !this.#hasSucceeded
-    ) {
-      this.#failure ??= new ExitError(
-        code,
-        `stopped: a job exited with ${code} (command not found or not executable) before any job succeeded; check the command`,
-      );
-    }
-    return { record, type, reason: `exit code ${code}` };
+    this.#failure ??= fatal;
+    return { record: running.record, type, reason };
   }
 
   #wake(): void {

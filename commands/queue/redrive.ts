@@ -4,7 +4,10 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { REDRIVE_GROUP } from "../../core/tools/queues/dead_letters.ts";
+import {
+  RECORD_BYTES_MAX,
+  REDRIVE_GROUP,
+} from "../../core/tools/queues/dead_letters.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import {
   clientConfig,
@@ -29,9 +32,6 @@ import { previewFlags } from "../../core/tools/cli/preview.ts";
 import { ProgressLock } from "./_progress_lock.ts";
 import { counted } from "../../core/platform/base/counted.ts";
 
-/** The default `buffer.memory`. The topic has accepted these records before, so its limit should decide. */
-const RECORD_BYTES_MAX = 32 * 1024 * 1024;
-
 const SELECTING_FLAGS = [
   "group",
   "where",
@@ -49,7 +49,8 @@ export default command({
     topic receives it. The record is read from the source topic, with its headers.
 
     Any producer can write a dead letter's headers, so its source must be a topic that its share
-    group reads. If the record is gone there, the dead letter's copy is sent only with --source or
+    group reads. The dead letters of a loader (kq consume --dead-letter-topic) need its group in
+    --group. If the record is gone there, the dead letter's copy is sent only with --source or
     --to.
 
     The dead letters of Spring Kafka, Kafka Connect and Kafka Streams are sent only with --source or
@@ -74,7 +75,7 @@ export default command({
       short: "g",
       many: true,
       doc:
-        "Only dead letters of this share group, or of this consumer group of Spring Kafka or Kafka Connect",
+        "Only dead letters of this share group, or of this consumer group of a loader, Spring Kafka or Kafka Connect",
     },
     where: {
       kind: "text",

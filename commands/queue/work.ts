@@ -8,12 +8,9 @@ import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { recordFormatter } from "../../core/tools/cli/formats/record_writer.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { UserCommand } from "../../core/tools/cli/user_command.ts";
-import { shareConsumerConfig } from "../../core/platform/config/client/share_consumer_config.ts";
+import { jobFlags } from "../../core/tools/cli/args/job_flags.ts";
+import { JobRules } from "../../core/tools/queues/job_rules.ts";
 import { recordVariables, Worker } from "./_worker.ts";
-
-/** EX_DATAERR of sysexits.h. */
-const REJECT_CODE = 65;
-const BACKOFF_MAX = "share.failure.backoff.max.ms";
 
 export default command({
   details: `
@@ -56,23 +53,7 @@ export default command({
       doc:
         "Give a new group no dead-letter topic, and accept that failed jobs are discarded",
     },
-    "reject-code": {
-      kind: "whole",
-      min: 1,
-      max: 255,
-      many: true,
-      value: "N",
-      doc: "An exit code that rejects the record (default 65)",
-    },
-    "job-timeout": {
-      kind: "duration",
-      doc: "Stop a job after this long, and release its record",
-    },
-    "max-backoff": {
-      kind: "duration",
-      doc:
-        "The longest delay before a failed job is retried; 0s disables all backoff (default 2m)",
-    },
+    ...jobFlags,
     "max-messages": {
       kind: "whole",
       short: "n",
@@ -121,16 +102,8 @@ export default command({
     });
     const worker = new Worker(context, reader, {
       group,
-      backoffMaxMs: flags["max-backoff"] ??
-        Number(
-          config.get(BACKOFF_MAX) ??
-            shareConsumerConfig.rows[BACKOFF_MAX].default,
-        ),
+      rules: new JobRules(context.host.clock, flags, config),
       concurrency: flags.concurrency ?? 1,
-      rejectCodes: flags["reject-code"].length > 0
-        ? flags["reject-code"]
-        : [REJECT_CODE],
-      jobTimeoutMs: flags["job-timeout"] || null,
       jobsMax: flags["max-messages"] ?? Infinity,
       untilEmpty: flags["until-empty"],
       mayDiscard: flags.discard,

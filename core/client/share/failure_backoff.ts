@@ -6,7 +6,8 @@
 // it runs one job at a time, with growing pauses.
 //
 // A worker that has only one record cannot tell a bad record from an outage. So an attempt
-// whose failure would discard the record always gets the longest retry delay.
+// whose failure would discard the record gets the longest retry delay, unless the user has
+// accepted that.
 //
 // A probe uses a record's last attempt only if the worker gets no other record. Until then
 // such a record is parked. If possible it is parked before its last delivery, so that a
@@ -27,11 +28,23 @@ const LONE_RETRY_GROWTH = 2;
 /** Several suggest an outage: five attempts then take at least three minutes. */
 const OUTAGE_RETRY_GROWTH = 5;
 
+/** The delay after the `attempt`th failure of a record. */
+export function retryDelayMs(
+  attempt: number,
+  isOutage: boolean,
+  maxMs: number,
+): number {
+  const growth = isOutage ? OUTAGE_RETRY_GROWTH : LONE_RETRY_GROWTH;
+  return Math.min(FIRST_RETRY_MS * growth ** (attempt - 1), maxMs);
+}
+
 interface BackoffOptions {
   readonly clock: Clock;
   /** The longest retry delay, and four times the longest pause; 0 for no backoff. */
   readonly maxMs: number;
   readonly fates: RecordFates;
+  /** Whether the user has accepted that failed records are discarded. */
+  readonly mayDiscard?: boolean;
   readonly held: HeldRecords;
   /** Whether a job is running. */
   readonly isBusy: () => boolean;
@@ -71,7 +84,7 @@ export class FailureBackoff {
 
   /** @param release Is called once, when the record should be released. */
   failed(record: ShareRecord, release: () => void): void {
-    const { clock, maxMs, fates, warn } = this.#options;
+    const { clock, maxMs, fates, warn, mayDiscard } = this.#options;
     if (maxMs === 0) return release();
     const id = `${partitionKey(record)}:${record.offset}`;
     this.#isOutage ||= this.#failureCount > 0 && id !== this.#lastFailed;
@@ -85,8 +98,7 @@ export class FailureBackoff {
       );
       this.#unparkWhenIdle();
     }
-    const growth = this.#isOutage ? OUTAGE_RETRY_GROWTH : LONE_RETRY_GROWTH;
-    const delayMs = FIRST_RETRY_MS * growth ** (record.deliveryCount - 1);
+    const delayMs = retryDelayMs(record.deliveryCount, this.#isOutage, maxMs);
     const latestMs = clock.monotonicMs() + maxMs;
     const end = this.#hold(record, () => {
       cancel();
@@ -96,8 +108,9 @@ export class FailureBackoff {
       if (!this.isProbing || await fates.attemptsLeft(record) !== 1) end();
       else if (this.#delayed.has(end)) this.#parked.add(end);
     };
-    let cancel = clock.after(Math.min(delayMs, maxMs), async () => {
-      const isAtRisk = await fates.isDiscardedIfRetryFails(record);
+    let cancel = clock.after(delayMs, async () => {
+      const isAtRisk = !mayDiscard &&
+        await fates.isDiscardedIfRetryFails(record);
       if (!this.#delayed.has(end)) return;
       const restMs = latestMs - clock.monotonicMs();
       if (!isAtRisk || restMs <= 0) return await endOrPark();

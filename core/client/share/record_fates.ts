@@ -8,7 +8,7 @@ import type { ShareRecord } from "./acquired_records.ts";
 const DELIVERY_LIMIT = "share.delivery.count.limit";
 const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 /** Kafka's default, for a client that cannot read the group's settings. */
-const DEFAULT_DELIVERY_LIMIT = 5;
+export const DEFAULT_DELIVERY_LIMIT = 5;
 /** How long the group's settings are cached. */
 const SETTINGS_MS = 5000;
 

@@ -88,13 +88,34 @@ function contextOf(
   offset: number,
   { topic, partition, groupId }: DeadLetterOptions,
 ): RecordHeader[] {
+  return deadLetterHeaders({
+    topic,
+    partition,
+    offset,
+    group: groupId,
+    deliveryCount: status.deliveryCount,
+    reason: status.isRejected ? REJECTED : EXHAUSTED,
+  });
+}
+
+/** The headers that say where a dead letter came from, and why. */
+export function deadLetterHeaders(
+  { topic, partition, offset, group, deliveryCount, reason }: {
+    readonly topic: string;
+    readonly partition: number;
+    readonly offset: number;
+    readonly group: string;
+    readonly deliveryCount: number;
+    readonly reason: string;
+  },
+): RecordHeader[] {
   return Object.entries({
     "topic": topic,
     "partition": partition,
     "offset": offset,
-    "group": groupId,
-    "delivery.count": status.deliveryCount,
-    "message": status.isRejected ? REJECTED : EXHAUSTED,
+    "group": group,
+    "delivery.count": deliveryCount,
+    "message": reason,
   }).map(([name, value]) => ({
     key: HEADER_PREFIX + name,
     value: encodeUtf8(String(value)),

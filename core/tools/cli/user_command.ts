@@ -4,7 +4,12 @@ import {
   createJobRunner,
   isExecutable,
 } from "../../platform/host/deno/commands.ts";
-import type { Job, JobStarter, Process } from "../../platform/host/host.ts";
+import type {
+  Job,
+  JobOptions,
+  JobStarter,
+  Process,
+} from "../../platform/host/host.ts";
 import { ExitError } from "./usage_error.ts";
 
 /** As in a shell. */
@@ -31,9 +36,13 @@ export class UserCommand {
    * @param input Its standard input, which must not change while it runs.
    * @throws {HostError} If it cannot be started.
    */
-  start(input: Uint8Array, env: Readonly<Record<string, string>> = {}): Job {
+  start(
+    input: Uint8Array,
+    env: Readonly<Record<string, string>> = {},
+    options?: JobOptions,
+  ): Job {
     this.#runner ??= this.#process.createJobRunner?.() ?? createJobRunner();
-    return this.#runner.start(this.words, env, input);
+    return this.#runner.start(this.words, env, input, options);
   }
 
   /** Ends the programs that still run. */

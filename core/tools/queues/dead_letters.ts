@@ -7,6 +7,9 @@ import type { PrintedHeader } from "../cli/formats/printed_record.ts";
 /** The consumer group whose committed offsets hold the progress of redrives. */
 export const REDRIVE_GROUP = "kq-redrive";
 
+/** The default `buffer.memory`. A topic has accepted a failed record before, so the topic's limit should decide. */
+export const RECORD_BYTES_MAX = 32 * 1024 * 1024;
+
 export const DEAD_LETTER_PREFIX = "__dlq.errors.";
 
 /** Where a dead letter came from, and why. */

@@ -9,6 +9,8 @@ export interface GroupSink extends RecordPrinter {
   readonly isExport: boolean;
   /** Whether deleted records also end a read that has no end offsets. */
   readonly failsOnGap?: boolean;
+  /** Whether it gets the stored records, and decodes them itself. */
+  readonly decodes?: boolean;
   /** When `take` must be called even without records, on the monotonic clock. */
   readonly dueMs: number;
   /** Runs `print`, after which every record before the consumer's positions has been printed. */

@@ -43,7 +43,10 @@ export function checkInterrupted({ interrupted }: Job): void {
 }
 
 /** Waits for a time, or until the job is interrupted. */
-export function delay({ clock, interrupted }: Job, ms: number): Promise<void> {
+export function delay(
+  { clock, interrupted }: Pick<Job, "clock" | "interrupted">,
+  ms: number,
+): Promise<void> {
   return new Promise((resolve) => {
     if (interrupted.aborted) return resolve();
     const end = () => {

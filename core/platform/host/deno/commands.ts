@@ -1,11 +1,12 @@
 // What `kq run`, its test cluster and the commands that run jobs need beyond a Host: other programs and a temporary directory.
 
 import { restoreCallerEnv } from "./caller_env.ts";
-import type { ChildProcess, Job, JobStarter } from "../host.ts";
+import type { ChildProcess, Job, JobOptions, JobStarter } from "../host.ts";
 import { hostError } from "./error.ts";
 import { fileNameOf, splitSearchPath, withSlashes } from "../paths.ts";
+import { openInputFile, unreadBytesOf } from "./job_input.ts";
 import { isWindows } from "./system.ts";
-import { WindowsJobRunner } from "./windows_jobs.ts";
+import { type SpawnedJob, WindowsJobRunner } from "./windows_jobs.ts";
 
 const WINDOWS_EXTENSIONS = [".com", ".exe", ".bat", ".cmd"];
 
@@ -101,10 +102,12 @@ export class JobRunner implements JobStarter {
     words: readonly string[],
     env: Readonly<Record<string, string>>,
     input: Uint8Array,
+    options?: JobOptions,
   ): Job {
-    const child = spawnWithInput(words, env, input);
+    const { child, unreadBytes } = spawnWithInput(words, env, input, options);
     this.#notify(`+${child.pid}`);
     return {
+      unreadBytes,
       ended: child.status.then(({ code }) => {
         this.#notify(`-${child.pid}`);
         return code;
@@ -141,42 +144,29 @@ function spawnWithInput(
   words: readonly string[],
   env: Readonly<Record<string, string>>,
   input: Uint8Array,
-): Deno.ChildProcess {
-  const fd = openUnlinkedFile(input);
+  { watchesInput = false }: JobOptions = {},
+): SpawnedJob {
+  const fd = openInputFile(input, watchesInput);
   if (fd === null) {
     const child = spawnDetached(words, { env });
     const writer = child.stdin.getWriter();
-    // The program need not read its input.
-    writer.write(input).then(() => writer.close()).catch(() => {});
-    return child;
+    // The write fails if the program exits with more input left than the pipe holds.
+    const unreadBytes = writer.write(input).then(() => writer.close())
+      .then(() => 0, () => input.length);
+    return { child, unreadBytes };
   }
+  const close = () => process.getBuiltinModule("node:fs").closeSync(fd);
+  let unreadBytes: Promise<number> | undefined;
   try {
     // Deno accepts a file descriptor here, but its types do not have that yet.
-    return spawnDetached(words, { env, stdin: fd as unknown as "inherit" });
+    const stdin = fd as unknown as "inherit";
+    const child = spawnDetached(words, { env, stdin });
+    if (watchesInput) {
+      unreadBytes = child.status.then(() => unreadBytesOf(fd)).finally(close);
+    }
+    return { child, unreadBytes };
   } finally {
-    process.getBuiltinModule("node:fs").closeSync(fd);
-  }
-}
-
-/** Opens a nameless file with this content; `null` if the temporary directory is read-only or full. */
-function openUnlinkedFile(content: Uint8Array): number | null {
-  const fs = process.getBuiltinModule("node:fs");
-  let fd: number | null = null;
-  try {
-    const path = Deno.makeTempFileSync({ prefix: "kq-job-" });
-    try {
-      fd = fs.openSync(path, "r+");
-    } finally {
-      Deno.removeSync(path);
-    }
-    // Writes at a position leave the file offset at 0, where the program starts to read.
-    for (let at = 0; at < content.length;) {
-      at += fs.writeSync(fd, content, at, content.length - at, at);
-    }
-    return fd;
-  } catch {
-    if (fd !== null) fs.closeSync(fd);
-    return null;
+    if (unreadBytes === undefined) close();
   }
 }
 

@@ -28,3 +28,22 @@ Deno.test("without a temporary directory, a job's input is a pipe", async () => 
     Deno.makeTempFileSync = makeTempFileSync;
   }
 });
+
+Deno.test("a watched job reports how much of its input it has left unread", async () => {
+  const jobs = new JobRunner(), input = new TextEncoder().encode("one\ntwo\n");
+  for (
+    const [script, unreadBytes] of [
+      ["cat >/dev/null", 0],
+      ["cat /dev/stdin >/dev/null", 0],
+      ["read -r line", 4],
+      ["cat </dev/null", 8],
+      ["true", 8],
+    ] as const
+  ) {
+    const job = jobs.start(["sh", "-c", script], {}, input, {
+      watchesInput: true,
+    });
+    equal(await job.unreadBytes, unreadBytes, script);
+  }
+  await jobs.close();
+});

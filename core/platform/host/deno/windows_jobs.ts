@@ -29,12 +29,16 @@ const TERMINATED_EXIT_CODE = 143;
 
 type JobArguments = Parameters<JobStarter["start"]>;
 
+export interface SpawnedJob extends Pick<Job, "unreadBytes"> {
+  readonly child: Deno.ChildProcess;
+}
+
 export class WindowsJobRunner implements JobStarter {
   readonly #system = Deno.dlopen("kernel32.dll", CALLS).symbols;
-  readonly #spawn: (...job: JobArguments) => Deno.ChildProcess;
+  readonly #spawn: (...job: JobArguments) => SpawnedJob;
   readonly #running = new Set<Job>();
 
-  constructor(spawn: (...job: JobArguments) => Deno.ChildProcess) {
+  constructor(spawn: (...job: JobArguments) => SpawnedJob) {
     restoreCallerEnv();
     this.#spawn = spawn;
   }
@@ -50,22 +54,24 @@ export class WindowsJobRunner implements JobStarter {
       );
     }
     this.#setLimits(object, KILL_ON_JOB_CLOSE);
-    let child: Deno.ChildProcess;
+    let spawned: SpawnedJob;
     // The child inherits that Ctrl-C is ignored.
     system.SetConsoleCtrlHandler(null, 1);
     try {
-      child = this.#spawn(...args);
+      spawned = this.#spawn(...args);
     } catch (error) {
       system.CloseHandle(object);
       throw error;
     } finally {
       system.SetConsoleCtrlHandler(null, 0);
     }
+    const { child, unreadBytes } = spawned;
     // These calls fail if the program has already ended.
     const process = system.OpenProcess(ASSIGN_ACCESS, 0, child.pid);
     system.AssignProcessToJobObject(object, process);
     system.CloseHandle(process);
     const job: Job = {
+      unreadBytes,
       ended: child.status.then(({ code }) => {
         this.#running.delete(job);
         // As on other systems, a job may leave a process in the background.

@@ -36,10 +36,14 @@ export class MemberMachine {
     if (this.sim.isCrashed) this.sim.restart();
     const { host, crashed } = this.sim;
     const runner: JobStarter = {
-      start: (_words, _env, input) => ({
-        ended: Promise.resolve(parts.job!(new TextDecoder().decode(input))),
-        signal: () => false,
-      }),
+      start(_words, _env, input) {
+        const signaled = Promise.withResolvers<number>();
+        const code = parts.job!(new TextDecoder().decode(input));
+        return {
+          ended: Promise.race([code, signaled.promise]),
+          signal: () => (signaled.resolve(143), false),
+        };
+      },
       close: () => Promise.resolve(),
     };
     const process = Object.assign(new FakeProcess(), {

@@ -30,6 +30,8 @@ export interface FlagRow {
   readonly hint?: string;
   /** For shell completion, if the name does not say what it takes. */
   readonly complete?: Completer;
+  /** In the help, starts a group of flags that ends at the next heading. */
+  readonly heading?: string;
   /** The value's placeholder in the help. */
   readonly value?: string;
   readonly doc: string;

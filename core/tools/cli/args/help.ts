@@ -35,15 +35,22 @@ export function commandHelp(
     `${title}:\n${command.examples.map((line) => `  ${line}`).join("\n")}`,
   );
   if (details !== "") sections.push(details);
-  const isShared = Object.entries(allFlags(command.flags)).map(([flag, row]) =>
-    SHARED_FLAGS[flag] === row
+  const rows = Object.entries(allFlags(command.flags));
+  let current = "Flags";
+  const { "Global flags": global = [], ...own } = Object.groupBy(
+    flags,
+    (_, index) => {
+      const [flag, row] = rows[index];
+      current = row.heading ?? current;
+      return SHARED_FLAGS[flag] === row ? "Global flags" : current;
+    },
   );
   const verbs = table.filter((entry) => entry.name.startsWith(`${name} `));
   const lists = {
     "Arguments": args,
     "Commands": verbs.map(({ name, summary }) => [name, summary] as const),
-    "Flags": flags.filter((_, index) => !isShared[index]),
-    "Global flags": flags.filter((_, index) => isShared[index]),
+    ...own,
+    "Global flags": global,
   };
   for (const [heading, rows] of Object.entries(lists)) {
     if (rows.length === 0) continue;
