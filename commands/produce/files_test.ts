@@ -9,84 +9,11 @@ import {
   encodeUtf8,
 } from "../../core/platform/base/bytes.ts";
 import { encodeUtf16 } from "../../core/testing/encode_utf16.ts";
-import { startTestBroker } from "../../core/testing/fixtures/command_world.ts";
+import {
+  type Content,
+  withLoader,
+} from "../../core/testing/fixtures/file_loader.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
-
-type Content = string | Uint8Array;
-
-interface Loader {
-  readonly address: string;
-  readonly kq: Awaited<ReturnType<typeof startTestBroker>>["kq"];
-  save(name: string, content: Content): string;
-  /** Produces a file, or with `isPiped` standard input. Returns the new records as `KEY VALUE`. */
-  load(
-    content: Content,
-    flags: string,
-    options?: { isPiped?: boolean; format?: string },
-  ): Promise<{ exitCode: number; stderr: string; records: string[] }>;
-}
-
-async function withLoader(
-  use: (loader: Loader) => Promise<void>,
-): Promise<void> {
-  const directory = await Deno.makeTempDir({ prefix: "kq-files-" });
-  const broker = await startTestBroker(`${directory}/data`);
-  const kq: Loader["kq"] = (...args) => broker.kq(...args);
-  const save: Loader["save"] = (name, content) => {
-    const path = `${directory}/${name}`;
-    Deno.writeFileSync(
-      path,
-      typeof content === "string" ? encodeUtf8(content) : content,
-    );
-    return path;
-  };
-  let offset = 0;
-  const load: Loader["load"] = async (
-    content,
-    flags,
-    { isPiped, format = "%k %v" } = {},
-  ) => {
-    const { exitCode, stderr } = await kq(
-      [
-        "produce",
-        "t",
-        isPiped ? "-" : save("in", content),
-        ...flags.split(" ").filter(Boolean),
-      ],
-      isPiped ? { stdin: content } : {},
-    );
-    const { stdout } = await kq([
-      ...[
-        "consume",
-        "t",
-        "-s",
-        `${offset}`,
-        "--until-end",
-        "-f",
-        `${format}\\n`,
-      ],
-      ...flags.match(/--schema \S+/)?.[0].split(" ") ?? [],
-    ]);
-    const records = stdout.split("\n").slice(0, -1);
-    offset += records.length;
-    return { exitCode, stderr, records };
-  };
-  try {
-    await kq([
-      "topic",
-      "create",
-      "t",
-      "-p",
-      "1",
-      "-c",
-      "max.message.bytes=600000",
-    ]);
-    await use({ address: broker.address, kq, save, load });
-  } finally {
-    await broker.stop();
-    await Deno.remove(directory, { recursive: true });
-  }
-}
 
 const CSV = "sku,Größe,price,ok\n007,5 cm,1.50,true\n012,,20,false\n";
 const LINES = [
@@ -423,7 +350,7 @@ Deno.test("a schema decides the types of a CSV file", () =>
         '{"zip":"0123","n":null,"note":"x","ok":false}',
       ],
       "s.proto": [
-        'syntax = "proto3"; message R { string zip = 1; int32 n = 2; string note = 3; bool ok = 4; }',
+        'syntax = "proto3"; message R { string zip = 1; optional int32 n = 2; string note = 3; bool ok = 4; }',
         '{"zip":"1234","n":7,"ok":true}',
         '{"zip":"0123","note":"x"}',
       ],
@@ -541,7 +468,7 @@ Deno.test("Parquet keeps its names, from a file, a pipe or gzip", () =>
         },
       );
       deepEqual(records, [
-        '3787005845000 007 {"id":"007","Items":[{"sku":"A1"}],"at":"2090-01-02T02:04:05.000Z"}',
+        '3787005845000 007 {"id":"007","Items":[{"sku":"A1"}],"at":"2090-01-02T02:04:05.000"}',
       ], `${records} ${stderr}`);
     }
     match((await load(bytes, "")).stderr, /add -i parquet/);

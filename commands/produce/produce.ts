@@ -1,56 +1,38 @@
 // kq produce
 
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
-import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import { resolveConfig } from "../../core/tools/cli/connection.ts";
-import {
-  registryFlags,
-  schemaTypeFlags,
-} from "../../core/tools/cli/args/registry_flags.ts";
-import {
-  connectionFlags,
-  dryRunFlags,
-} from "../../core/tools/cli/args/flags.ts";
-import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { bulkAccessOf, type Producer } from "../../core/client/producer.ts";
-import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
-import { setDeliveryTimeout } from "../../core/tools/connection/delivery_timeout.ts";
-import { Committing } from "../../core/tools/load/transactions.ts";
-import { RecordSources } from "../../core/tools/load/record_source.ts";
-import {
-  isRowFormat,
-  ROW_FORMATS,
-  tableFormatOf,
-} from "../../core/tools/load/row_formats.ts";
+import { contentFlags } from "../../core/tools/cli/args/content_flags.ts";
 import {
   delimiterFlags,
   delimiterOf,
 } from "../../core/tools/cli/args/delimiter_flags.ts";
-import { Sending } from "../../core/tools/load/sending.ts";
 import {
-  LAST_WAIT_MS,
-  sayingWaits,
-  untilInterrupted,
-} from "../../core/tools/connection/wait_reporter.ts";
-import {
-  BulkProducer,
-  recordBytesMaxOf,
-} from "../../core/tools/records/bulk_producer.ts";
-import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
-import { hasName } from "../../core/tools/inventory/read_errors.ts";
-import { hiddenTopicError } from "../../core/tools/topics/topic_partitions.ts";
-import { acceptingFlag } from "../../core/tools/cli/harm.ts";
-import { ExpiryCheck } from "../../core/tools/load/expiry.ts";
-import { PlainJsonCheck } from "../../core/tools/load/plain_json.ts";
-import { TombstoneCheck } from "../../core/tools/load/tombstones.ts";
-import { uncompressedLimit } from "../../core/tools/records/input_limit.ts";
+  connectionFlags,
+  dryRunFlags,
+} from "../../core/tools/cli/args/flags.ts";
 import {
   givenFlags,
   warnIgnored,
 } from "../../core/tools/cli/args/ignored_flags.ts";
-import { KEY_PARTITIONERS } from "../../core/client/producer/key_partitioners.ts";
-import { readProducerSettings } from "../../core/client/producer/producer_settings.ts";
+import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
+import {
+  registryFlags,
+  schemaTypeFlags,
+} from "../../core/tools/cli/args/registry_flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { resolveConfig } from "../../core/tools/cli/connection.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { acceptingFlag } from "../../core/tools/cli/harm.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { setDeliveryTimeout } from "../../core/tools/connection/delivery_timeout.ts";
+import { load } from "../../core/tools/load/load.ts";
+import {
+  CELL_KINDS,
+  type CsvFlags,
+  isRowFormat,
+  ROW_FORMATS,
+  tableFormatOf,
+} from "../../core/tools/load/row_formats.ts";
 
 const FLAGS = {
   key: {
@@ -70,13 +52,13 @@ const FLAGS = {
     kind: "text",
     value: "NAME",
     doc:
-      "With rows (-i): the field that holds the key, such as id or customer.id",
+      "With rows (-i): the field that holds the key, such as id or customer.id; if the key's schema has several fields, list them, as in region,id",
   },
   "timestamp-field": {
     kind: "text",
     value: "NAME",
     doc:
-      "With rows (-i): the field that holds the timestamp, as ISO 8601 (UTC without a zone), or in seconds or milliseconds since 1970",
+      "With rows (-i): the field that holds the timestamp, as ISO 8601 (UTC without a zone), or as a count from seconds to nanoseconds since 1970",
   },
   header: {
     kind: "text",
@@ -142,6 +124,24 @@ const FLAGS = {
       "Input format; from csv to parquet, each row becomes a JSON value, or is encoded if the topic has a schema; ndjson has whole records, as kq consume prints them; kcat skips empty lines, keeps \\r, and sends a null key for a line without the separator, or with -Z for an empty key",
   },
   ...delimiterFlags,
+  columns: {
+    kind: "text",
+    value: "NAME,…",
+    doc: "The names of the columns of CSV files that have no header line",
+  },
+  "column-type": {
+    kind: "text",
+    many: true,
+    value: "NAME=TYPE",
+    doc:
+      "Declare a CSV column as text, number or boolean (default: from the schema, or from its cells in all files)",
+  },
+  escapes: {
+    kind: "choice",
+    of: ["psql", "none"],
+    doc:
+      "Whether \\N is null, and \\n, \\t and \\\\ are escapes, as in PostgreSQL's text format (default: psql if a tab-separated file has \\N)",
+  },
   format: {
     kind: "text",
     short: "f",
@@ -155,7 +155,7 @@ const FLAGS = {
     kind: "text",
     value: "value|key|both|none",
     doc:
-      'Encode JSON with the latest schema of TOPIC-value or TOPIC-key; of an ndjson record with a "decoded" list, only the sides in that list (default: value for rows if TOPIC-value exists, otherwise none)',
+      'Encode JSON with the latest schema of TOPIC-value or TOPIC-key; of an ndjson record with a "decoded" list, only the sides in that list (default: rows use both subjects if they exist, and the key of an encoded value or of a tombstone uses TOPIC-key)',
   },
   schema: {
     kind: "text",
@@ -164,6 +164,7 @@ const FLAGS = {
       "Encode with this .avsc, .proto or .json schema, and register it if it is new",
   },
   ...schemaTypeFlags,
+  ...contentFlags,
   "schema-id": {
     kind: "whole",
     min: 1,
@@ -193,7 +194,7 @@ export default command({
   details: `
     Reads standard input or files, then prints to stderr how many records went to each partition. If
     a record fails, prints its line number and exits with 1. A file of rows or of ndjson may be
-    gzipped. Such a file, or one with a schema, is checked before its first record is sent. With --transactional-id, a failure or
+    gzipped. Such a file, or one with a schema, is checked before its first record is sent. A row of CSV or JSON may have at most 16 MiB. With --transactional-id, a failure or
     Ctrl-C aborts the open transaction. A writer that fails looks like the end of the input, so load
     from a file if that matters.`,
   args: [
@@ -220,6 +221,7 @@ export default command({
     "printf 'a\\nb\\n' | kq produce orders",
     "printf 'k1:v1\\n' | kq produce orders -k : -H source=shell -z zstd",
     "kq produce customers customers.csv -i csv --key-field id",
+    "kq produce customers part-*.csv -i csv --columns id,zip --column-type zip=text",
     "kq consume a --until-end -o ndjson | kq produce b -i ndjson --partitioner key",
     "kq produce orders --transactional-id import --commit-every 1000 orders.txt",
   ],
@@ -241,14 +243,6 @@ export default command({
         `--partitioner and ${
           partitions ? "TOPIC:PARTITION" : "--partition"
         } are mutually exclusive`,
-      );
-    }
-    if (
-      flags["dry-run"] && flags.schema !== undefined &&
-      flags["schema-id"] === undefined
-    ) {
-      throw new UsageError(
-        "--schema registers the schema, so --dry-run needs --schema-id; kq schema check tests the file",
       );
     }
     if (
@@ -279,9 +273,21 @@ export default command({
         "--encode none uses no schema: omit --schema and --schema-id",
       );
     }
-    const isEncoded = (flags.encode ?? schemaFlag ?? "none") !== "none";
-    const mayEncode = isEncoded ||
-      flags.encode === undefined && isRowFormat(flags.input);
+    if (
+      schemaFlag !== undefined &&
+      (flags.encode === "both" ||
+        flags["key-type"] === "schema" &&
+          (flags.encode === "value" || flags["value-type"] === "schema"))
+    ) {
+      throw new UsageError(
+        "--schema and --schema-id apply to one side: use --encode value or --encode key",
+      );
+    }
+    const mayEncode = flags["key-type"] === "schema" ||
+      flags["value-type"] === "schema" ||
+      flags.encode !== "none" &&
+        ((flags.encode ?? schemaFlag) !== undefined ||
+          isRowFormat(flags.input) || flags.tombstone);
     if (!mayEncode) {
       warnIgnored(
         context,
@@ -304,157 +310,55 @@ export default command({
         } loads its rows`,
       );
     }
-    const isSingleTombstone = flags.tombstone && flags.key !== undefined &&
-      files.length === 0;
-    const isTyped = files.length === 0 && !isSingleTombstone &&
-      context.process.stdinIsTerminal && context.process.stderrIsTerminal;
-    using sources = new RecordSources(context, files, {
-      ...flags,
-      delimiter: delimiterOf(flags),
-      isKeyEncoded: flags.encode === "key" || flags.encode === "both",
-      separator: flags["key-separator"],
-      isSingleTombstone,
-      isExact: flags.exact,
-      isEmptyNull: flags.tombstone,
-      isEncoded,
-      recordBytesMax: recordBytesMaxOf(config),
-      findTopicLimit: async () =>
-        isEncoded ? null : await uncompressedLimit(context, config, topic),
-    });
-    if (mayEncode) {
-      const { openEncoder } = await import(
-        "../../core/tools/load/record_encoder.ts"
-      );
-      sources.encoder = await openEncoder(context, config, { ...flags, topic });
-    }
-    if (sources.encoder === null && flags.message !== undefined) {
-      throw new UsageError("--message needs --encode");
-    }
-    const headers = parsePairs("--header", flags.header).map((
-      [key, value],
-    ) => ({ key, value: encodeUtf8(value) }));
     setProducerKeys(config, flags);
     setDeliveryTimeout(config, flags.timeout);
-    const isTransactional = config.has("transactional.id");
-    if (flags["commit-every"] !== undefined && !isTransactional) {
+    if (
+      flags["commit-every"] !== undefined && !config.has("transactional.id")
+    ) {
       throw new UsageError("--commit-every needs --transactional-id");
     }
-    if (flags["dry-run"]) {
-      const { preview } = await import("../../core/tools/load/preview.ts");
-      return await preview(
-        context,
-        config,
-        { ...flags, topic },
-        sources.all(),
-        new PlainJsonCheck(context, config, { ...flags, topic }),
-      );
-    }
-    const expiry = new ExpiryCheck(context, config, { ...flags, topic });
-    if (sources.mayCheck) {
-      const { checkFiles } = await import("../../core/tools/load/check.ts");
-      await checkFiles(context, config, { ...flags, topic }, {
-        sources: sources.toCheck(),
-        expiry,
-      });
-    }
-    await sources.encoder?.register();
-    const writer = new BulkProducer(context, config, topic);
-    const { producer } = writer;
-    // In a pipeline, the command that knows the total shows the progress.
-    const progress = new TransferProgress(
-      context,
-      files.length > 0 && !files.includes("-"),
-    );
-    const sending = new Sending(progress, writer, {
+    return await load(context, config, files, {
+      ...flags,
+      ...columnsOf(flags),
       topic,
-      partition: flags.partition,
-      partitioner: flags.partitioner,
-      partitionOfKey:
-        KEY_PARTITIONERS[readProducerSettings(config).partitioner],
-      key: flags.key === undefined ? undefined : encodeUtf8(flags.key),
-      headers,
-      isTyped,
-      expiry: expiry.continuedIn(progress.context),
-      plainJson: new PlainJsonCheck(progress.context, config, {
-        ...flags,
-        topic,
-      }),
-      tombstones: new TombstoneCheck(progress.context, config, {
-        ...flags,
-        topic,
-        isSingleTombstone,
-      }),
-      emptyIsNull: flags.tombstone,
-      intervalMs: flags.rate === undefined ? 0 : 1000 / flags.rate,
-      committing: isTransactional
-        ? new Committing(producer, flags["commit-every"] ?? Infinity)
-        : null,
+      delimiter: delimiterOf(flags),
+      headers: parsePairs("--header", flags.header).map(([key, value]) => ({
+        key,
+        value: encodeUtf8(value),
+      })),
     });
-    await sayingWaits(progress.context, producer.cluster, async () => {
-      try {
-        const partitionCount = await untilInterrupted(
-          context,
-          openTopic(context, writer, topic),
-        );
-        if (isTransactional) {
-          await untilInterrupted(context, producer.initTransactions());
-        }
-        if (isTyped) {
-          context.note(
-            `type one record per line; Ctrl-D ${
-              isTransactional ? "commits, and Ctrl-C aborts" : "ends the input"
-            }`,
-          );
-        }
-        await sending.sendAll(sources.all(), partitionCount);
-      } finally {
-        progress.end();
-        await finish(context, producer, isTransactional);
-      }
-    }, () => producer.obstacles());
-    return sending.report();
   },
 });
 
-/**
- * Waits for the topic, and returns its partition count. It says if the brokers create the topic,
- * because the name may be misspelled.
- */
-async function openTopic(
-  context: CommandContext,
-  writer: BulkProducer,
-  topic: string,
-): Promise<number> {
-  const { length } = await writer.producer.partitionsFor(topic).catch(
-    (error) => {
-      throw hasName(error, "TOPIC_AUTHORIZATION_FAILED")
-        ? hiddenTopicError(topic)
-        : error;
-    },
-  );
-  if (writer.hasMissedTopic) {
-    context.note(
-      `note: topic ${topic} did not exist, and was created with ${length} partition${
-        length === 1 ? "" : "s"
-      }`,
+/** @throws {UsageError} */
+function columnsOf(
+  flags: {
+    readonly columns: string | undefined;
+    readonly "column-type": readonly string[];
+  },
+): Pick<CsvFlags, "columnNames" | "columnTypes"> {
+  const columnNames = flags.columns?.split(",").map((name) => name.trim());
+  if (
+    columnNames?.some((name, index) =>
+      name === "" || columnNames.indexOf(name) < index
+    )
+  ) {
+    throw new UsageError(
+      `--columns: expected different names, as in id,city, got ${flags.columns}`,
     );
   }
-  return length;
-}
-
-/** Waits for in-flight records; only briefly after an interrupt. */
-async function finish(
-  context: CommandContext,
-  producer: Producer,
-  isTransactional: boolean,
-): Promise<void> {
-  // Transactional records have already been awaited or abandoned.
-  if (isTransactional) return await producer.close({ timeoutMs: 0 });
-  const sent = producer.flush().then(bulkAccessOf(producer).confirm);
-  await untilInterrupted(context, sent).catch(() => {});
-  await producer.close(
-    context.interrupted.aborted ? { timeoutMs: LAST_WAIT_MS } : {},
+  const columnTypes = new Map(
+    parsePairs("--column-type", flags["column-type"]).map(([name, type]) => {
+      const kind = CELL_KINDS.find((kind) => kind === type);
+      if (kind !== undefined) return [name, kind];
+      throw new UsageError(
+        `--column-type ${name}: expected one of ${
+          CELL_KINDS.join(", ")
+        }, got ${type}`,
+      );
+    }),
   );
+  return { columnNames, columnTypes };
 }
 
 function setProducerKeys(

@@ -88,33 +88,30 @@ Deno.test("produce reports the file and line of invalid input", () =>
     );
   }));
 
-Deno.test("a dry run exits with 1 for an oversized record, and with 2 for input without a terminator", () =>
+Deno.test("a dry run exits with 1 for an oversized record, as the load does", () =>
   withTopic(async (broker, directory) => {
     const path = `${directory}/lines`;
-    const cases: [
-      flags: string[],
-      limitBytes: number,
-      valueBytes: number,
-      exitCode: number,
-    ][] = [
-      [[], 100_000, 120_000, 1],
-      [[], 100_000, 400_000, 2],
-      [["-i", "ndjson"], 100_000, 400_000, 1],
-      [["-i", "ndjson"], 100_000, 900_000, 2],
+    const cases: [flags: string[], limitBytes: number, valueBytes: number][] = [
+      [[], 100_000, 120_000],
+      [[], 100_000, 400_000],
+      [["-i", "ndjson"], 100_000, 400_000],
+      [["-i", "ndjson"], 100_000, 900_000],
       // The topic's limit ends the buffering of these lines early.
-      [[], 20_000_000, 19_000_000, 1],
-      [[], 20_000_000, 22_000_000, 2],
+      [[], 20_000_000, 19_000_000],
+      [[], 20_000_000, 22_000_000],
     ];
-    for (const [flags, limitBytes, valueBytes, wanted] of cases) {
+    for (const [flags, limitBytes, valueBytes] of cases) {
       await Deno.writeTextFile(
         path,
         `{"value":"${"x".repeat(valueBytes)}"}\n`.repeat(2),
       );
-      const { exitCode, stderr } = await broker.kq([
-        ...["produce", "t", path, "--dry-run", ...flags],
-        ...["-X", `max.request.size=${limitBytes}`],
-      ]);
-      equal(exitCode, wanted, `${valueBytes} bytes: ${stderr}`);
+      for (const mode of [["--dry-run"], []]) {
+        const { exitCode, stderr } = await broker.kq([
+          ...["produce", "t", path, ...mode, ...flags],
+          ...["-X", `max.request.size=${limitBytes}`],
+        ]);
+        equal(exitCode, 1, `${valueBytes} bytes: ${stderr}`);
+      }
     }
   }));
 

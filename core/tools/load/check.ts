@@ -1,36 +1,36 @@
 // Reads the input without sending it: before a load, so that a bad file sends nothing, and for `--dry-run`.
 
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
+import { recordSizeMax } from "../../client/producer/producer_record.ts";
+import { varintSize } from "../../platform/base/varint.ts";
 import { producerConfig } from "../../platform/config/client/client_config.ts";
 import { readConfig } from "../../platform/config/table.ts";
 import type { Clock } from "../../platform/host/host.ts";
+import { BATCH_HEADER_BYTES } from "../../platform/record/batch_header.ts";
+import {
+  encodeHeaderKeys,
+  recordBodySize,
+} from "../../platform/record/record.ts";
+import { schemaIdOf } from "../../processing/schemas/framing.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { formatMoment } from "../cli/expressions/time_expression.ts";
-import { TooLongError } from "../cli/formats/byte_scanner.ts";
+import { SIDES } from "../cli/formats/content_types.ts";
 import type { InputRecord } from "../cli/formats/printed_record.ts";
-import type { HarmFlags } from "../cli/harm.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { withAdminOf } from "../connection/connect.ts";
 import { untilInterrupted } from "../connection/wait_reporter.ts";
+import { hasName } from "../inventory/read_errors.ts";
 import { recordBytesMaxOf } from "../records/bulk_producer.ts";
 import { occasionalPause } from "../sql_shell/pauses.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
-import type { ExpiryCheck } from "./expiry.ts";
-import type { PlainJsonCheck } from "./plain_json.ts";
 import type { RecordSource } from "./record_source.ts";
-
-export interface Target extends HarmFlags {
-  readonly topic: string;
-  readonly key: string | undefined;
-  readonly partition: number | undefined;
-  readonly partitioner: string | undefined;
-}
+import { changedRecord, type Checks, type Target } from "./target.ts";
 
 /** Why a record would be rejected; `null` if no reason is known. */
 export type RecordCheck = (record: InputRecord) => string | null;
 
-interface TopicFacts {
+export interface TopicFacts {
   readonly partitionCount: number;
   /** Empty if the configs cannot be read. */
   readonly entries: readonly { name: string; value: string | null }[];
@@ -41,10 +41,8 @@ export async function checkFiles(
   context: CommandContext,
   config: Map<string, string>,
   target: Target,
-  { sources, expiry }: {
-    sources: AsyncIterable<RecordSource>;
-    expiry: ExpiryCheck;
-  },
+  sources: AsyncIterable<RecordSource>,
+  checks: Checks,
 ): Promise<void> {
   let check: RecordCheck | undefined;
   for await (const source of sources) {
@@ -61,22 +59,28 @@ export async function checkFiles(
         ),
       ),
     );
-    await checkSource(context, source, check, expiry).catch((error) => {
-      if (!(error instanceof BadRecordError)) throw error;
-      throw new ExitError(
-        ExitCode.FAILED,
-        `${
-          source.path ?? "standard input"
-        }: ${error.message}; nothing was sent`,
-      );
-    });
+    await checkSource(
+      context,
+      source,
+      target,
+      check,
+      checks,
+      "; nothing was sent",
+    );
   }
 }
 
 /** The load itself creates a missing topic, and reports a missing permission. */
 async function visibleFacts(admin: Admin, name: string): Promise<TopicFacts> {
+  const unknown = { partitionCount: Infinity, entries: [] };
   const [{ error, partitions }] = await admin.describeTopics([name]);
-  if (error !== null) return { partitionCount: Infinity, entries: [] };
+  if (hasName(error, "UNKNOWN_TOPIC_OR_PARTITION")) {
+    const [created] = await ifAvailable(
+      admin.createTopics([{ name }], { validateOnly: true }),
+    );
+    return { ...unknown, entries: created?.configs ?? [] };
+  }
+  if (error !== null) return unknown;
   const [described] = await ifAvailable(
     admin.describeConfigs([{ type: ConfigResourceType.topic, name }]),
   );
@@ -86,22 +90,25 @@ async function visibleFacts(admin: Admin, name: string): Promise<TopicFacts> {
   };
 }
 
-export class BadRecordError extends Error {
-  /** @param isRejected Whether the record can be read, but the topic would reject it. */
-  constructor(message: string, readonly isRejected: boolean) {
-    super(message);
-  }
-}
-
-/** @returns The number of records. @throws {BadRecordError} */
+/**
+ * @param suffix Ends the message of an error.
+ * @returns The number of records.
+ * @throws {ExitError} At the first record that cannot be read, or that the topic would reject.
+ */
 export async function checkSource(
   { interrupted, host }: CommandContext,
-  { records }: RecordSource,
+  { records, path }: RecordSource,
+  target: Target,
   check: RecordCheck,
-  expiry: ExpiryCheck,
-  plainJson?: PlainJsonCheck,
+  checks: Checks,
+  suffix: string = "",
 ): Promise<number> {
   const pause = occasionalPause(host.clock);
+  const failure = (problem: string) =>
+    new ExitError(
+      ExitCode.FAILED,
+      `${path ?? "standard input"}: ${problem}${suffix}`,
+    );
   for (let count = 0;; count++) {
     let record: InputRecord | null;
     try {
@@ -111,28 +118,19 @@ export async function checkSource(
         await pause();
       } else record = next;
     } catch (error) {
-      // An oversized line is a rejected record. A line without an end is wrong usage, such as a wrong format.
-      const isRejected = error instanceof TooLongError && await error.findEnd();
       // The interrupt may have truncated the line.
       if (interrupted.aborted) throw new ExitError(ExitCode.INTERRUPTED);
-      throw error instanceof UsageError
-        ? new BadRecordError(error.message, isRejected)
-        : error;
+      throw error instanceof UsageError ? failure(error.message) : error;
     }
     if ((record === null || count % 1024 === 0) && interrupted.aborted) {
       throw new ExitError(ExitCode.INTERRUPTED);
     }
     if (record === null) return count;
+    record = changedRecord(record, target);
     const problem = check(record);
-    if (problem !== null) {
-      throw new BadRecordError(`${records.place}: ${problem}`, true);
-    }
-    if (expiry.isSuspect(record.timestampMs)) {
-      await expiry.confirm(record.timestampMs, `${records.place}`);
-    }
-    if (plainJson?.isSuspect(record.value)) {
-      await plainJson.confirm(`${records.place}`);
-    }
+    if (problem !== null) throw failure(`${records.place}: ${problem}`);
+    const confirmed = checks.confirm(record, records.place);
+    if (confirmed !== undefined) await confirmed;
   }
 }
 
@@ -144,37 +142,47 @@ export function recordCheck(
 ): RecordCheck {
   const { topic } = target;
   const settings = new Map(entries.map(({ name, value }) => [name, value]));
-  const limits: [string, number][] = [[
-    "max.request.size",
-    recordBytesMaxOf(config),
-  ]];
-  if (readConfig(producerConfig, config)["compression.type"] === "none") {
-    limits.push([
-      "max.message.bytes",
-      Number(settings.get("max.message.bytes") ?? Infinity),
-    ]);
-  }
-  const sizeMax = Math.min(...limits.map(([, bytesMax]) => bytesMax));
+  const requestBytesMax = recordBytesMaxOf(config);
+  const batchBytesMax =
+    readConfig(producerConfig, config)["compression.type"] === "none"
+      ? Number(settings.get("max.message.bytes") ?? Infinity)
+      : Infinity;
   const needsKey = settings.get("cleanup.policy")?.includes("compact");
+  const validated = SIDES.filter((side) =>
+    settings.get(`confluent.${side}.schema.validation`) === "true"
+  );
   const timeProblem = timestampCheck(settings, host.clock);
-  return ({ key, value, partition: named, timestampMs }) => {
+  return (record) => {
+    const { key, value, headers, partition = 0, timestampMs } = record;
     const problem = timestampMs === undefined ? null : timeProblem(timestampMs);
     if (problem !== null) return problem;
-    const partition = target.partition ??
-      (target.partitioner === undefined ? named : undefined) ?? 0;
     if (partition >= partitionCount) {
       return `topic ${topic} has no partition ${partition}` +
         (target.partition === undefined
           ? "; --partitioner key chooses the partitions again"
           : "");
     }
-    if (needsKey && (target.key ?? key) === null) {
+    if (needsKey && key === null) {
       return `topic ${topic} is compacted, so each record needs a key`;
     }
-    const sizeBytes = ((target.key ?? key)?.length ?? 0) + (value?.length ?? 0);
-    if (sizeBytes <= sizeMax) return null;
-    const limit = limits.find(([, bytesMax]) => sizeBytes > bytesMax)!;
-    return `the record has ${sizeBytes} bytes, more than ${limit.join("=")}`;
+    for (const side of validated) {
+      if (record[side] === null || schemaIdOf(record[side]) !== null) continue;
+      return `the ${side} has no schema id, but the topic has confluent.${side}.schema.validation=true; add --encode ${side}`;
+    }
+    // The producer limits an estimate, and the broker the exact size.
+    const estimateBytes = recordSizeMax(key, value, headers);
+    if (estimateBytes > requestBytesMax) {
+      return `the record needs ${estimateBytes} bytes, more than max.request.size=${requestBytesMax}`;
+    }
+    if (BATCH_HEADER_BYTES + estimateBytes <= batchBytesMax) return null;
+    const bodyBytes = recordBodySize({ key, value, headers, timestampMs: 0 }, {
+      offsetDelta: 0,
+      timestampDelta: 0,
+    }, encodeHeaderKeys(headers));
+    const sizeBytes = BATCH_HEADER_BYTES + varintSize(bodyBytes) + bodyBytes;
+    return sizeBytes <= batchBytesMax
+      ? null
+      : `the record needs ${sizeBytes} bytes, more than max.message.bytes=${batchBytesMax}`;
   };
 }
 

@@ -1,164 +1,81 @@
 // Turns the rows of a CSV file into JSON objects. Names and text stay as they are.
 
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
-import { isoDateParts } from "../../platform/base/iso_date.ts";
-import type { ReadChunk } from "../../platform/base/read_chunk.ts";
-import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
+import { shortened } from "../../processing/schemas/errors.ts";
+import { RecordError } from "../../processing/sql/formats/format.ts";
 import { CsvCells } from "../../processing/sql/input/csv_cells.ts";
-import { type CsvFile, openCsv } from "../../processing/sql/input/csv_file.ts";
+import type { CsvFile } from "../../processing/sql/input/csv_file.ts";
 import {
   columnNames,
-  inferCsv,
   MISSING,
   withPoint,
 } from "../../processing/sql/input/infer_csv.ts";
 import { quoted } from "../../processing/values/json_text.ts";
-import { isNumber } from "../../processing/values/sql_type.ts";
-import type { CommandContext } from "../cli/command.ts";
-import { printable } from "../cli/formats/rows.ts";
 import { type Token, tokenOf, writeToken } from "../cli/formats/token.ts";
-import { confirmHarms, type Harm } from "../cli/harm.ts";
 import { PrintBuffer } from "../cli/print_buffer.ts";
-import type { CellKind, RowOptions, Rows } from "./row_formats.ts";
+import type { CellRule } from "./row_formats.ts";
 
 const [SPACE, QUOTE, BACKSLASH, CLOSE_OBJECT] = [0x20, 0x22, 0x5c, 0x7d];
-const NUMBER = /^\+?(-?)(0|[1-9]\d*|(?=\.))((?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+const LETTER_N = 0x4e;
+const NUMBER = /^\+?(-?)0*(0|[1-9]\d*|(?=\.))((?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+/** As psql, pandas, Spark and MySQL write them. */
+const [TRUE, FALSE] = [/^(true|t|1)$/i, /^(false|f|0)$/i];
 
-/**
- * Reads the header and, unless a schema gives the types, all rows.
- *
- * @throws {RecordError}
- */
-export async function csvRows(
-  context: CommandContext,
-  open: () => ReadChunk,
-  name: string,
-  options: RowOptions,
-): Promise<(read: ReadChunk, isChecked: boolean) => Rows<TopicRecord>> {
-  const note = (line: string) => context.note(`note: ${printable(line)}`);
-  const file = await openCsv(
-    open,
-    name,
-    options.delimiter,
-    options.input === "tsv",
-  );
-  file.notes.forEach(note);
-  const names = columnNames(file.header);
-  const ofSchema = options.cellKinds;
-  const kinds = ofSchema === undefined
-    ? await inferredKinds(context, file, name, options)
-    : names.map((name) => ofSchema.get(name) ?? "text");
-  const writer = new CsvJson(file, names, kinds, ofSchema !== undefined);
-  let owesNote = true;
-  return (read, isChecked) => ({
-    unit: "line",
-    lists: file.rows(undefined, read),
-    lineOf: ({ line }) => line!,
-    toJson({ value, line }) {
-      const json = writer.write(value!);
-      if (json === null && owesNote && !isChecked) {
-        owesNote = false;
-        note(
-          `${name}: rows with only empty cells are skipped (first: line ${line})`,
-        );
-      }
-      return json;
-    },
-  });
+export interface CsvJsonOptions {
+  readonly ruleOf: (name: string) => CellRule;
+  /** Whether `""` is an empty text, and not null. */
+  readonly hasEmptyTexts: boolean;
+  /** A schema converts or rejects the text in a column of numbers, such as a time or `NaN`. */
+  readonly hasSchema: boolean;
 }
 
-async function inferredKinds(
-  context: CommandContext,
-  file: CsvFile,
-  name: string,
-  options: RowOptions,
-): Promise<CellKind[]> {
-  const { source, ambiguousCells, strayTexts, isHeaderData } = await inferCsv(
-    name,
-    file.header,
-    file.rows,
-    file.delimiter,
-  );
-  const found: Harm[] = [];
-  if (isHeaderData) {
-    found.push("take a row for the header");
-    context.note(
-      `warning: ${
-        printable(name)
-      }: the first line names the fields, but looks like a row; if it is one, add a header line`,
-    );
-  }
-  for (const [index, stray] of strayTexts.entries()) {
-    if (stray === null) continue;
-    const column = printable(`column ${file.header[index].trim()}`);
-    const first = printable(stray.first);
-    if (stray.isOnlyOne) {
-      found.push("send numbers as text");
-      context.note(
-        `warning: ${column} has only numbers, except ${first}; correct that cell, or remove a row of totals or units`,
-      );
-    } else {
-      context.note(
-        `note: ${column} stays text, because not all its cells are plain numbers (first: ${first})`,
-      );
-    }
-  }
-  await confirmHarms(
-    context,
-    options,
-    { found, flag: "yes" },
-    "nothing was sent",
-  );
-  return source.values.map(({ type }, index) => {
-    if (ambiguousCells[index] === null) {
-      return isNumber(type)
-        ? "number"
-        : type.kind === "BOOLEAN"
-        ? "boolean"
-        : "text";
-    }
-    context.note(printable(
-      `note: column ${
-        file.header[index]
-      } stays text, because its point may separate thousands (first: ${
-        ambiguousCells[index]
-      })`,
-    ));
-    return "text";
-  });
-}
-
-class CsvJson {
+export class CsvJson {
   readonly #cells: CsvCells;
   readonly #out = new PrintBuffer();
   /** Each with the comma before it, and its colon. */
-  readonly #names: readonly Token[];
+  readonly #tokens: readonly Token[];
+  readonly #names: readonly string[];
+  readonly #rules: readonly CellRule[];
 
-  /** @param omitsNulls For a schema, whose defaults then apply. */
   constructor(
     private readonly file: CsvFile,
-    names: readonly string[],
-    private readonly kinds: readonly CellKind[],
-    private readonly omitsNulls: boolean,
+    private readonly options: CsvJsonOptions,
   ) {
-    this.#cells = new CsvCells(file.delimiter, file.header);
-    this.#names = names.map((name) => tokenOf(`,${quoted(name)}:`));
+    const { delimiter, header, isEscaped } = file;
+    this.#cells = new CsvCells(delimiter, header, isEscaped);
+    this.#names = columnNames(header);
+    this.#tokens = this.#names.map((name) => tokenOf(`,${quoted(name)}:`));
+    this.#rules = this.#names.map((name, column) => {
+      const { kind, forNull } = options.ruleOf(name);
+      // A separator at the end of each line is no field.
+      return { kind, forNull: header[column] === "" ? "nothing" : forNull };
+    });
   }
 
   /** @returns `null` for a row with only empty cells. @throws {RecordError} */
   write(row: Uint8Array): Uint8Array | null {
-    const cells = this.#cells, out = this.#out, { kinds } = this;
+    const cells = this.#cells, out = this.#out, rules = this.#rules;
     cells.open(row);
-    if (cells.isEmpty) return null;
+    if (
+      cells.isEmpty && !rules.some((_, column) => this.#isEmptyText(column))
+    ) return null;
     out.sizeBytes = 0;
-    for (let column = 0; column < kinds.length; column++) {
+    for (let column = 0; column < rules.length; column++) {
       const fieldStart = out.sizeBytes;
-      writeToken(out, this.#names[column]);
+      writeToken(out, this.#tokens[column]);
       if (this.#writeCell(row, column)) continue;
-      // A separator at the end of each line is no field.
-      if (this.omitsNulls || this.file.header[column] === "") {
-        out.sizeBytes = fieldStart;
-      } else out.text("null");
+      const { forNull } = rules[column];
+      if (forNull === "null") out.text("null");
+      else if (forNull === "nothing") out.sizeBytes = fieldStart;
+      else if (forNull === "empty text" && !this.file.isEscaped) out.text('""');
+      else {
+        throw this.#error(
+          column,
+          `${
+            JSON.stringify(cells.text(column))
+          } is null, but the schema's field cannot be null; fill in the cell, or make the field optional`,
+        );
+      }
     }
     if (out.sizeBytes === 0) return encodeUtf8("{}");
     out.byte(CLOSE_OBJECT);
@@ -168,16 +85,23 @@ class CsvJson {
     return new Uint8Array(out.view.buffer, 0, out.sizeBytes);
   }
 
+  /** For an empty cell. */
+  #isEmptyText(column: number): boolean {
+    return this.#rules[column].kind === "text" &&
+      (this.file.isEscaped ||
+        this.options.hasEmptyTexts && this.#cells.areQuoted[column] === 1);
+  }
+
   /** @returns Whether the cell has a value. */
   #writeCell(row: Uint8Array, column: number): boolean {
-    const cells = this.#cells, out = this.#out, kind = this.kinds[column];
+    const cells = this.#cells, out = this.#out, { kind } = this.#rules[column];
     const start = cells.starts[column], end = cells.ends[column];
-    if (start === end && kind !== "required text") return false;
+    if (start === end && !this.#isEmptyText(column)) return false;
     const target = out.reserve(end - start + 2);
     let to = out.sizeBytes;
-    if (kind !== "text" && kind !== "required text") {
+    if (kind !== "text") {
       if (kind === "boolean" || Number.isNaN(cells.number(column))) {
-        return this.#writeScalar(cells.text(column).trim(), kind);
+        return this.#writeScalar(column);
       }
       for (let at = start; at < end; at++) target[to++] = row[at];
     } else {
@@ -185,8 +109,10 @@ class CsvJson {
       for (let at = start; at < end; at++) {
         const byte = row[at];
         if (byte < SPACE || byte === QUOTE || byte === BACKSLASH) {
-          out.text(quoted(cells.text(column)));
-          return true;
+          const isNull = this.file.isEscaped && end - start === 2 &&
+            row[start] === BACKSLASH && row[start + 1] === LETTER_N;
+          if (!isNull) out.text(quoted(cells.text(column)));
+          return !isNull;
         }
         target[to++] = byte;
       }
@@ -196,21 +122,36 @@ class CsvJson {
     return true;
   }
 
-  /** A number keeps its digits. Other text is left for the schema to convert or reject. */
-  #writeScalar(text: string, kind: CellKind): boolean {
+  /** A number keeps its digits. */
+  #writeScalar(column: number): boolean {
+    const text = this.#cells.text(column).trim(),
+      { kind } = this.#rules[column];
     if (MISSING.test(text)) return false;
-    const time = kind === "timestamp" ? isoDateParts(text) : null;
-    // A time without a zone is in UTC, as for `--timestamp-field`.
-    if (time?.minute !== undefined && time.zone === undefined) text += "Z";
-    const number = kind !== "boolean" &&
-      NUMBER.exec(withPoint(text, this.file.delimiter));
-    this.#out.text(
-      number && /\d/.test(text)
-        ? `${number[1]}${number[2] || "0"}${number[3]}`
-        : kind === "boolean" && /^(true|false)$/i.test(text)
-        ? text.toLowerCase()
-        : quoted(text),
-    );
+    const json = kind === "boolean"
+      ? booleanJson(text)
+      : numberJson(withPoint(text, this.file.delimiter));
+    if (json === null && !this.options.hasSchema) {
+      throw this.#error(
+        column,
+        `expected a ${kind}, got ${
+          JSON.stringify(shortened(text, 40))
+        }; correct the cell, or its --column-type`,
+      );
+    }
+    this.#out.text(json ?? quoted(text));
     return true;
   }
+
+  #error(column: number, problem: string): RecordError {
+    return new RecordError(`column ${this.#names[column]}: ${problem}`);
+  }
+}
+
+function booleanJson(text: string): string | null {
+  return TRUE.test(text) ? "true" : FALSE.test(text) ? "false" : null;
+}
+
+function numberJson(text: string): string | null {
+  const parts = /\d/.test(text) ? NUMBER.exec(text) : null;
+  return parts && `${parts[1]}${parts[2] || "0"}${parts[3]}`;
 }

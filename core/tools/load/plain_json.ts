@@ -1,98 +1,134 @@
-// Stops lines or ndjson before their first value, if that is a JSON object and the topic has a schema.
+// Stops lines or ndjson before their first value that is JSON or blank, if the topic has a schema.
 // Sending lines needs only Write, so a user who cannot see the schemas is not stopped.
 
 import { SCHEMAS_TOPIC } from "../../processing/schemas/registry/registry.ts";
 import { deniedTopics } from "../access/permissions.ts";
 import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
 import type { CommandContext } from "../cli/command.ts";
+import type { Side } from "../cli/formats/content_types.ts";
 import { confirmHarms, type HarmFlags } from "../cli/harm.ts";
 import { withAdminOf } from "../connection/connect.ts";
 import { commandRegistryUrls } from "../connection/registry_urls.ts";
-import type { RegistryFlags } from "../registry/registry_access.ts";
+import type { TopicContents } from "../registry/topic_contents.ts";
 
-const OPENING_BRACE = 0x7b;
+const [TAB, CR, SPACE, QUOTE, OPEN_ARRAY, OPEN_OBJECT] = [
+  0x09,
+  0x0d,
+  0x20,
+  0x22,
+  0x5b,
+  0x7b,
+];
 
-interface CheckFlags extends HarmFlags, RegistryFlags {
+interface CheckFlags extends HarmFlags {
   readonly topic: string;
   readonly input: string;
   readonly exact: boolean;
-  readonly encode?: string;
-  readonly schema?: string;
-  readonly "schema-id"?: number;
+  readonly "schema-registry": string | undefined;
 }
 
 export class PlainJsonCheck {
   #isDue: boolean;
-  readonly #context: CommandContext;
-  readonly #config: Map<string, string>;
-  readonly #flags: CheckFlags;
 
+  /** @param plainSides The sides of the input that nothing declares or encodes. */
   constructor(
-    context: CommandContext,
-    config: Map<string, string>,
-    flags: CheckFlags,
+    private context: CommandContext,
+    private readonly config: Map<string, string>,
+    private readonly flags: CheckFlags,
+    private readonly contents: TopicContents,
+    private readonly plainSides: readonly Side[],
   ) {
-    this.#context = context;
-    this.#config = config;
-    this.#flags = flags;
     // The spellings of kcat (`-i kcat`) and rpk (`--exact`) never ask.
     this.#isDue = (flags.input === "text" || flags.input === "ndjson") &&
-      !flags.exact && !flags.yes &&
-      (flags.encode ?? flags.schema ?? flags["schema-id"]) === undefined;
+      !flags.exact && !flags.yes && plainSides.includes("value");
   }
 
-  /** Whether `confirm` must run before this value is sent. Only the first value is tested. */
+  /** Keeps what the user has accepted, and prints further messages in this context. */
+  continuedIn(context: CommandContext): this {
+    this.context = context;
+    return this;
+  }
+
+  /** Whether `confirm` must run before this value is sent. That is true at most once. */
   isSuspect(value: Uint8Array | null): boolean {
     if (!this.#isDue || value === null) return false;
-    this.#isDue = false;
-    return value[0] === OPENING_BRACE;
+    let at = 0;
+    while (
+      at < value.length &&
+      (value[at] === SPACE || value[at] >= TAB && value[at] <= CR)
+    ) at++;
+    this.#isDue = at < value.length && value[at] !== OPEN_OBJECT &&
+      value[at] !== OPEN_ARRAY && value[at] !== QUOTE;
+    return !this.#isDue;
   }
 
-  /** @throws If the value needs the topic's schema, and the user does not accept plain JSON. */
-  async confirm(place: string): Promise<void> {
-    const context = this.#context, subject = `${this.#flags.topic}-value`;
-    const exists = await this.#exists(subject).catch((error) => {
+  /** @throws If the record needs the topic's schemas, and the user does not accept plain JSON. */
+  async confirm(place: string, key: Uint8Array | null): Promise<void> {
+    const { context, flags } = this;
+    // A dump has its keys as they were stored.
+    const candidates = this.plainSides.filter((side) =>
+      side === "value" || key !== null && key[0] !== 0
+    );
+    const sides = await this.#withSubjects(candidates).catch((error) => {
       if (context.interrupted.aborted) throw error;
       context.notChecked(
-        notChecked(`whether the schema ${subject} exists`, error),
+        notChecked(`whether the schema ${flags.topic}-value exists`, error),
         BEFORE_CHANGE,
       );
-      return false;
+      return null;
     });
-    if (!exists) return;
-    context.note(
-      `warning: ${place} is plain JSON, but the topic has the schema ${subject}: ` +
-        "--encode value encodes it, and --encode none sends it unchanged",
-    );
+    if (sides?.length === 0) return;
+    if (sides !== null) {
+      const subjects = sides.map((side) => `${flags.topic}-${side}`).join(
+        " and ",
+      );
+      context.note(
+        `warning: ${place} is not encoded, but the topic has the schema${
+          sides.length > 1 ? "s" : ""
+        } ${subjects}: ` +
+          `--encode ${
+            sides.length > 1 ? "both" : sides[0]
+          } encodes it, and --encode none sends it unchanged`,
+      );
+    }
     await confirmHarms(
       context,
-      this.#flags,
+      flags,
       { found: ["write records that consumers cannot decode"], flag: "yes" },
       `${place} was not sent`,
     );
   }
 
-  async #exists(subject: string): Promise<boolean> {
-    const context = this.#context, config = this.#config;
-    const urls = commandRegistryUrls(
-      context,
-      this.#flags["schema-registry"],
-      config,
-    );
-    if (urls === null && !await this.#mayReadSchemasTopic()) return false;
-    const { findSchema } = await import("./record_encoder.ts");
-    return await findSchema(context, config, this.#flags, subject) !== null;
+  async #withSubjects(sides: readonly Side[]): Promise<Side[]> {
+    const { context, config, flags, contents } = this;
+    const found: Side[] = [];
+    for (
+      const side
+        of await maySeeSchemas(context, config, flags["schema-registry"])
+          ? sides
+          : []
+    ) {
+      if (await contents.of(flags.topic, side) !== null) found.push(side);
+    }
+    return found;
   }
+}
 
-  /** A request that names a hidden topic would cause a denial in the broker's log. A listing does not. */
-  #mayReadSchemasTopic(): Promise<boolean> {
-    return withAdminOf(
-      this.#context,
-      this.#config,
+/** Whether there is a registry that the user may read. */
+export async function maySeeSchemas(
+  context: CommandContext,
+  config: Map<string, string>,
+  registryUrl: string | undefined,
+): Promise<boolean> {
+  // A request that names a hidden topic would cause a denial in the broker's log. A listing does not.
+  return commandRegistryUrls(context, registryUrl, config) !== null ||
+    await withAdminOf(
+      context,
+      config,
       async (admin) =>
         (await admin.listTopics({ includeInternal: true })).some(({ name }) =>
           name === SCHEMAS_TOPIC
-        ) && (await deniedTopics(admin, "Read", [SCHEMAS_TOPIC])).size === 0,
+        ) &&
+        (await deniedTopics(admin, "Read", [SCHEMAS_TOPIC])).size === 0,
     );
-  }
 }

@@ -1,60 +1,58 @@
 // `produce --dry-run`: checks the input, the topic and the permissions, without creating the topic.
+// It fails where the load would fail, and with the same exit code.
 
-import type { Admin } from "../../client/admin.ts";
+import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
-import { withAdminOf } from "../connection/connect.ts";
 import {
   requireOnTopics,
   requireTransactionalId,
 } from "../access/permissions.ts";
-import { partitionsOf } from "../topics/topic_partitions.ts";
-import { untilInterrupted } from "../connection/wait_reporter.ts";
+import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
 import type { CommandContext } from "../cli/command.ts";
-import {
-  BadRecordError,
-  checkSource,
-  type RecordCheck,
-  recordCheck,
-  type Target,
-} from "./check.ts";
-import { ExpiryCheck } from "./expiry.ts";
-import type { PlainJsonCheck } from "./plain_json.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
-import type { RecordSource } from "./record_source.ts";
+import { withAdminOf } from "../connection/connect.ts";
+import { untilInterrupted } from "../connection/wait_reporter.ts";
+import { hasName } from "../inventory/read_errors.ts";
 import { configsToCheck } from "../topics/configs_to_check.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
+import { partitionsOf } from "../topics/topic_partitions.ts";
+import { checkSource, recordCheck, type TopicFacts } from "./check.ts";
+import type { RecordSources } from "./record_source.ts";
+import type { Checks, Target } from "./target.ts";
 
 export async function preview(
   context: CommandContext,
   config: Map<string, string>,
   target: Target,
-  sources: AsyncIterable<RecordSource>,
-  plainJson: PlainJsonCheck,
+  sources: RecordSources,
+  checks: Checks,
 ): Promise<void> {
-  const check = await untilInterrupted(
+  const { topic } = target;
+  const { facts, isNew } = await untilInterrupted(
     context,
     withAdminOf(
       context,
       config,
-      (admin) => checkTopic(context, admin, config, target),
+      (admin) => checkTopic(context, admin, config, topic),
     ),
   );
-  const expiry = new ExpiryCheck(context, config, target);
+  const check = recordCheck(context, config, target, facts);
   let count = 0;
-  for await (const source of sources) {
-    count += await checkSource(context, source, check, expiry, plainJson).catch(
-      (error) => {
-        if (!(error instanceof BadRecordError)) throw error;
-        throw error.isRejected
-          ? new ExitError(ExitCode.FAILED, error.message)
-          : new UsageError(error.message);
-      },
-    );
+  try {
+    for await (const source of sources.all()) {
+      count += await checkSource(context, source, target, check, checks);
+    }
+  } catch (error) {
+    // A file of lines is opened only when the load has begun.
+    if (sources.mayCheck || !(error instanceof UsageError)) throw error;
+    throw new ExitError(ExitCode.FAILED, error.message);
   }
+  const sent = `send ${count} record${count === 1 ? "" : "s"} to`;
   noteDryRun(
     context,
-    `send ${count} record${count === 1 ? "" : "s"} to ${target.topic}`,
+    isNew ? `create topic ${topic}, and ${sent} it` : `${sent} ${topic}`,
   );
 }
 
@@ -62,10 +60,14 @@ async function checkTopic(
   context: CommandContext,
   admin: Admin,
   config: Map<string, string>,
-  target: Target,
-): Promise<RecordCheck> {
-  const { topic } = target;
-  const { length } = await partitionsOf(admin, [{ topic, partitions: null }]);
+  topic: string,
+): Promise<{ facts: TopicFacts; isNew: boolean }> {
+  const [{ error }] = await admin.describeTopics([topic]);
+  const isNew = hasName(error, "UNKNOWN_TOPIC_OR_PARTITION") &&
+    await createsTopics(context, admin);
+  const facts = isNew
+    ? await newTopic(admin, topic)
+    : await existingTopic(context, admin, topic);
   await requireOnTopics(admin, "Write", [topic]);
   const id = config.get("transactional.id");
   if (id !== undefined) await requireTransactionalId(admin, id);
@@ -75,14 +77,57 @@ async function checkTopic(
       `cannot write to the internal topic ${topic}`,
     );
   }
+  return { facts, isNew };
+}
+
+async function existingTopic(
+  context: CommandContext,
+  admin: Admin,
+  topic: string,
+): Promise<TopicFacts> {
+  const { length } = await partitionsOf(admin, [{ topic, partitions: null }]);
   const [described] = await configsToCheck(
     context,
     admin,
     [topic],
     "whether the topic's configs reject a record",
   );
-  return recordCheck(context, config, target, {
-    partitionCount: length,
-    entries: described?.entries ?? [],
-  });
+  return { partitionCount: length, entries: described?.entries ?? [] };
+}
+
+async function newTopic(admin: Admin, name: string): Promise<TopicFacts> {
+  const [{ error, partitionCount, configs }] = await admin.createTopics([{
+    name,
+  }], { validateOnly: true });
+  if (error !== null) throw error;
+  return {
+    partitionCount: partitionCount > 0 ? partitionCount : Infinity,
+    entries: configs ?? [],
+  };
+}
+
+/** If the setting cannot be read, Kafka's default applies. */
+async function createsTopics(
+  context: CommandContext,
+  admin: Admin,
+): Promise<boolean> {
+  const [broker] = admin.cluster.metadata.nodes.keys();
+  const [described] = await ifAvailable(
+    admin.describeConfigs([{
+      type: ConfigResourceType.broker,
+      name: `${broker}`,
+    }]),
+  );
+  const setting = described?.entries.find(({ name }) =>
+    name === "auto.create.topics.enable"
+  );
+  if (setting !== undefined) return setting.value === "true";
+  context.notChecked(
+    notChecked(
+      "whether the brokers create a missing topic",
+      described?.error ?? "they do not describe their settings",
+    ),
+    BEFORE_CHANGE,
+  );
+  return true;
 }

@@ -35,7 +35,8 @@ import {
 } from "./row_formats.ts";
 import type { ReadRows } from "./row_sources.ts";
 
-export interface SourceOptions extends Omit<RowOptions, "input" | "cellKinds"> {
+export interface SourceOptions
+  extends Omit<RowOptions, "input" | "ruleOf" | "keyForm"> {
   readonly input: "text" | "ndjson" | "kcat" | RowFormat;
   /** The Protobuf message of the values. */
   readonly message: string | undefined;
@@ -48,7 +49,7 @@ export interface SourceOptions extends Omit<RowOptions, "input" | "cellKinds"> {
   readonly isExact: boolean;
   /** `--tombstone` */
   readonly isEmptyNull: boolean;
-  /** Each value is JSON for a schema, so a blank line cannot be one. */
+  /** Keys or values are converted, as JSON is for a schema, so a blank line cannot be a record. */
   readonly isEncoded: boolean;
   /** `max.request.size`: no record can be larger. */
   readonly recordBytesMax: number;
@@ -72,7 +73,7 @@ export class RecordSources {
   readonly #files: readonly InputFile[];
   /** `null` for a format of rows. */
   readonly #openLines: OpenSource | null;
-  readonly #rows = new Map<InputFile, ReadRows>();
+  #rows: ReadRows | null = null;
   readonly #checked = new Set<InputFile>();
   encoder: RecordEncoder | null = null;
 
@@ -100,9 +101,9 @@ export class RecordSources {
 
   /** The sources that can be read twice. */
   async *toCheck(): AsyncIterable<RecordSource> {
+    // This saves a pipe of CSV or Parquet in a file.
+    await this.#openRows();
     for (const file of this.#files) {
-      // This saves a pipe of CSV or Parquet in a file.
-      await this.#openRows(file);
       if (file.isPipe) continue;
       yield await this.#source(file, () => NaN);
       this.#checked.add(file);
@@ -134,7 +135,7 @@ export class RecordSources {
     file: InputFile,
     shareRead: () => number,
   ): Promise<RecordSource> {
-    const records = (await this.#openRows(file))?.(this.#checked.has(file)) ??
+    const records = (await this.#openRows())?.(file, this.#checked.has(file)) ??
       this.#openLines!(file.chunks());
     return {
       records: this.encoder?.encoded(records) ?? records,
@@ -143,24 +144,25 @@ export class RecordSources {
     };
   }
 
-  async #openRows(file: InputFile): Promise<ReadRows | null> {
+  async #openRows(): Promise<ReadRows | null> {
     const { input, message } = this.#options;
-    if (!isRowFormat(input)) return null;
-    if (!this.#rows.has(file)) {
-      const { openRows } = await import("./row_sources.ts");
-      const schema = input === "csv" || input === "tsv"
-        ? this.encoder?.valueSchema
-        : null;
-      const cellKinds = schema
-        ? (await import("./cell_kinds.ts")).cellKindsOf(schema, message)
-        : undefined;
-      const options = { ...this.#options, input, cellKinds };
-      this.#rows.set(
-        file,
-        await openRows(this.#context, file, options, this.#cleanup),
-      );
-    }
-    return this.#rows.get(file)!;
+    if (!isRowFormat(input) || this.#rows !== null) return this.#rows;
+    const { openRows } = await import("./row_sources.ts");
+    const { encoder } = this;
+    const key = encoder?.schemaOf("key");
+    const value = input === "csv" || input === "tsv"
+      ? encoder?.schemaOf("value")
+      : null;
+    const fields = key || value ? await import("./schema_fields.ts") : null;
+    const plainForm = encoder?.contentOf("key")?.type === "json"
+      ? "json"
+      : "plain";
+    return this.#rows = await openRows(this.#context, this.#files, {
+      ...this.#options,
+      input,
+      ruleOf: value ? fields!.cellRulesOf(value, message) : undefined,
+      keyForm: key ? fields!.keyFormOf(key) : plainForm,
+    }, this.#cleanup);
   }
 }
 
@@ -169,6 +171,15 @@ function checkRowOptions(options: SourceOptions): void {
   if (options.delimiter !== undefined && input !== "csv" && input !== "tsv") {
     throw new UsageError(
       "--delimiter needs -i csv; -k separates a key from its value",
+    );
+  }
+  if (
+    input !== "csv" && input !== "tsv" &&
+    ((options.columnNames ?? options.escapes) !== undefined ||
+      options.columnTypes.size > 0)
+  ) {
+    throw new UsageError(
+      "--columns, --column-type and --escapes need -i csv or -i tsv",
     );
   }
   if (isRowFormat(input)) {

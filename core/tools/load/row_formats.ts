@@ -17,22 +17,32 @@ export function tableFormatOf(path: string): string | undefined {
   return /\.(csv|tsv|parquet)(\.gz)?$/.exec(path.toLowerCase())?.[1];
 }
 
-/** An empty cell has no value, except that for `required text` it is `""`. */
-export type CellKind =
-  | "text"
-  | "required text"
-  | "number"
-  | "timestamp"
-  | "boolean";
+export const CELL_KINDS = ["text", "number", "boolean"] as const;
 
-/** By the name of the field. */
-export type CellKinds = ReadonlyMap<string, CellKind>;
+export type CellKind = typeof CELL_KINDS[number];
 
-export interface RowOptions extends FieldFlags, HarmFlags {
-  readonly input: RowFormat;
+/** How the cells of a CSV column become JSON. */
+export interface CellRule {
+  readonly kind: CellKind;
+  /**
+   * What stands for a null cell. Where a schema allows no null, that is an empty text, no field,
+   * or an error.
+   */
+  readonly forNull: "null" | "empty text" | "nothing" | "error";
+}
+
+export interface CsvFlags extends HarmFlags {
   readonly delimiter: string | undefined;
-  /** How the value's schema wants the cells of a CSV file; by default, they are inferred. */
-  readonly cellKinds?: CellKinds;
+  /** The columns of files without a header. */
+  readonly columnNames: readonly string[] | undefined;
+  readonly columnTypes: ReadonlyMap<string, CellKind>;
+  readonly escapes: "psql" | "none" | undefined;
+}
+
+export interface RowOptions extends FieldFlags, CsvFlags {
+  readonly input: RowFormat;
+  /** How the value's schema wants the cells of a CSV column; by default, they are inferred. */
+  readonly ruleOf?: (name: string) => CellRule;
 }
 
 /** One reading of a file. */

@@ -14,16 +14,27 @@ import {
   valueEnd,
 } from "../../processing/values/json_scan.ts";
 import { readMoment } from "../cli/expressions/time_expression.ts";
+import { PrintBuffer } from "../cli/print_buffer.ts";
 import type { InputRecord } from "../cli/formats/printed_record.ts";
 
 export interface FieldFlags {
   readonly "key-field": string | undefined;
   readonly "timestamp-field": string | undefined;
-  /** The key is JSON for a schema, so text keeps its quotes. */
-  readonly isKeyEncoded: boolean;
+  readonly keyForm: KeyForm;
 }
 
+/**
+ * What becomes of the key's field: `plain` has no quotes, and `json text` has them also around a
+ * number. A list names the fields of the record that the key's schema describes.
+ */
+export type KeyForm =
+  | "plain"
+  | "json"
+  | "json text"
+  | readonly { readonly name: string; readonly isText: boolean }[];
+
 const [QUOTE, COMMA, BACKSLASH, OPEN_OBJECT] = [0x22, 0x2c, 0x5c, 0x7b];
+const [OPEN_ARRAY, CLOSE_OBJECT] = [0x5b, 0x7d];
 const NAMES_SHOWN_MAX = 20;
 
 /** The result takes a valid object, and throws a `RecordError` if a field is missing or unusable. */
@@ -31,15 +42,66 @@ export function rowRecords(
   flags: FieldFlags,
   nowMs: number,
 ): (json: Uint8Array) => InputRecord {
-  const [key, time] = (["key-field", "timestamp-field"] as const).map((flag) =>
-    flags[flag] === undefined ? null : new RowField(`--${flag}`, flags[flag])
-  );
+  const { "key-field": keyName, "timestamp-field": timeName } = flags;
+  const keyOf = keyName === undefined
+    ? null
+    : keyReader(keyName, flags.keyForm);
+  const time = timeName === undefined
+    ? null
+    : new RowField("--timestamp-field", timeName);
   return (json) => ({
     timestampMs: time?.find(json).timestampMs(json, nowMs),
-    key: key?.find(json).bytes(json, flags.isKeyEncoded) ?? null,
+    key: keyOf?.(json) ?? null,
     value: json,
     headers: NO_HEADERS,
   });
+}
+
+/** A key that is a record comes from a field with an object, or from a field for each of its own. */
+function keyReader(
+  given: string,
+  form: KeyForm,
+): (json: Uint8Array) => Uint8Array {
+  const isRecord = typeof form !== "string";
+  const names = isRecord && form.length > 1 ? given.split(",") : [given];
+  const fields = names.map((name) => new RowField("--key-field", name));
+  if (form === "plain") return (json) => fields[0].find(json).bytes(json);
+  const members = !isRecord ? [] : names.map((name, index) => {
+    const member = form.length === 1
+      ? form[0]
+      : form.find((each) => each.name === name);
+    const start = `${index === 0 ? "{" : ","}${
+      JSON.stringify(member?.name ?? name)
+    }:`;
+    return { start: encodeUtf8(start), isText: member?.isText ?? false };
+  });
+  const out = new PrintBuffer();
+  return (json) => {
+    out.sizeBytes = 0;
+    const first = fields[0].find(json);
+    if (!isRecord || fields.length === 1 && first.isObject(json)) {
+      first.writeTo(out, json, form === "json text");
+    } else {
+      for (let index = 0; index < fields.length; index++) {
+        out.bytes(members[index].start);
+        (index === 0 ? first : fields[index].find(json)).writeTo(
+          out,
+          json,
+          members[index].isText,
+        );
+      }
+      out.byte(CLOSE_OBJECT);
+    }
+    return new Uint8Array(out.view.buffer, 0, out.sizeBytes);
+  };
+}
+
+/** Microseconds or nanoseconds since 1970 as milliseconds, unless the digits may also be a date. */
+function withoutMicros(text: string): string {
+  return /^(?!(19|20)\d\d(0[1-9]|1[0-2])[0-3]\d[0-2]\d[0-5]\d[0-5])\d{16}(\d{3})?$/
+      .test(text)
+    ? text.slice(0, 13)
+    : text;
 }
 
 class RowField {
@@ -78,9 +140,9 @@ class RowField {
   }
 
   /** Text without its quotes, and any other value as JSON. */
-  bytes(json: Uint8Array, keepsQuotes: boolean): Uint8Array {
+  bytes(json: Uint8Array): Uint8Array {
     const start = this.#start, end = this.#end;
-    if (keepsQuotes || json[start] !== QUOTE) return json.subarray(start, end);
+    if (json[start] !== QUOTE) return json.subarray(start, end);
     for (let at = start; at < end; at++) {
       if (json[at] === BACKSLASH) {
         return encodeUtf8(stringValue(json, start, end));
@@ -89,20 +151,37 @@ class RowField {
     return json.subarray(start + 1, end - 1);
   }
 
+  /** Adds the value as JSON. @param isText If so, a number or a boolean gets quotes. */
+  writeTo(out: PrintBuffer, json: Uint8Array, isText: boolean): void {
+    const first = json[this.#start];
+    const needsQuotes = isText && first !== QUOTE && first !== OPEN_OBJECT &&
+      first !== OPEN_ARRAY;
+    const target = out.reserve(this.#end - this.#start + 2);
+    if (needsQuotes) target[out.sizeBytes++] = QUOTE;
+    for (let at = this.#start; at < this.#end; at++) {
+      target[out.sizeBytes++] = json[at];
+    }
+    if (needsQuotes) target[out.sizeBytes++] = QUOTE;
+  }
+
+  isObject(json: Uint8Array): boolean {
+    return json[this.#start] === OPEN_OBJECT;
+  }
+
   timestampMs(json: Uint8Array, nowMs: number): number {
     const text = (json[this.#start] === QUOTE ? stringValue : sliceText)(
       json,
       this.#start,
       this.#end,
     );
-    const reading = readMoment(text, nowMs);
+    const reading = readMoment(withoutMicros(text), nowMs);
     if ("timestampMs" in reading && reading.timestampMs >= 0) {
       return reading.timestampMs;
     }
     throw this.#error(
       `${JSON.stringify(text.slice(0, 60))}: ${
         "reason" in reading ? reading.reason : "this is before 1970"
-      }; write 2026-12-17T11:00:00Z, or seconds or milliseconds since 1970`,
+      }; write 2026-12-17T11:00:00Z, or a count from seconds to nanoseconds since 1970`,
     );
   }
 

@@ -6,7 +6,6 @@ import {
   encodeUtf8Pooled,
 } from "../../platform/base/bytes.ts";
 import { binaryKindOf } from "../../platform/base/file_signature.ts";
-import type { ReadChunk } from "../../platform/base/read_chunk.ts";
 import { unpacked } from "../../platform/compress/gunzip_chunks.ts";
 import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
 import { RecordError } from "../../processing/sql/formats/format.ts";
@@ -18,7 +17,7 @@ import {
 } from "../../processing/sql/input/text_rows.ts";
 import { compactText, skipBlanks } from "../../processing/values/json_scan.ts";
 import { jsonWriter } from "../../processing/values/json_text.ts";
-import type { Row } from "../../processing/values/sql_type.ts";
+import type { Field, Row } from "../../processing/values/sql_type.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { InputPlace } from "../cli/formats/input_place.ts";
@@ -26,18 +25,17 @@ import type { RecordInputs } from "../cli/formats/line_reader.ts";
 import type { InputRecord } from "../cli/formats/printed_record.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
-import { occasionalPause } from "../sql_shell/pauses.ts";
 import type { InputFile } from "./input_files.ts";
 import type { RowOptions, Rows } from "./row_formats.ts";
 import { rowRecords } from "./row_records.ts";
 
 /** Reads a file from its start. @param isChecked Whether an earlier reading has found no error. */
-export type ReadRows = (isChecked: boolean) => RecordInputs;
+export type ReadRows = (file: InputFile, isChecked: boolean) => RecordInputs;
 
-/** Looks at a file as far as its format needs before the first row. */
+/** Looks at all files of a load as far as their format needs before the first row. */
 export async function openRows(
   context: CommandContext,
-  file: InputFile,
+  files: readonly InputFile[],
   options: RowOptions,
   cleanup: DisposableStack,
 ): Promise<ReadRows> {
@@ -45,32 +43,30 @@ export async function openRows(
     recordInputs(rows, rowRecords(options, context.host.clock.wallMs()));
   const { input } = options;
   if (input === "json" || input === "jsonl") {
-    return (isChecked) => inputsOf(jsonRows(file, input, isChecked));
+    return (file, isChecked) => inputsOf(jsonRows(file, input, isChecked));
   }
   try {
     if (input === "parquet") {
-      const rows = await parquetRows(context, file, cleanup);
-      return () => inputsOf(rows());
+      const { checkSameTypes } = await import(
+        "../../processing/sql/parquet/parquet_table.ts"
+      );
+      const tables = new Map<InputFile, ParquetRows>();
+      for (const file of files) {
+        tables.set(file, await parquetRows(context, file, cleanup));
+        file.release();
+      }
+      checkSameTypes(
+        [...tables].map(([{ name }, { columns }]) => ({ name, columns })),
+      );
+      return (file) => inputsOf(tables.get(file)!.rows());
     }
-    // The type of a column depends on all its cells.
-    if (file.isPipe) await file.save(file.chunks());
-    const { csvRows } = await import("./csv_json.ts");
-    const open = () => interruptible(context, file.chunks());
-    const rows = await csvRows(context, open, file.name, options);
-    return (isChecked) => inputsOf(rows(file.chunks(), isChecked));
+    const { openCsvTable } = await import("./csv_table.ts");
+    const rows = await openCsvTable(context, files, options);
+    return (file, isChecked) => inputsOf(rows(file, isChecked));
   } catch (error) {
     if (!(error instanceof RecordError)) throw error;
     throw new ExitError(ExitCode.FAILED, `${error.message}; nothing was sent`);
   }
-}
-
-function interruptible(context: CommandContext, read: ReadChunk): ReadChunk {
-  const pause = occasionalPause(context.host.clock);
-  return async () => {
-    await pause();
-    if (context.interrupted.aborted) throw new ExitError(ExitCode.INTERRUPTED);
-    return await read();
-  };
 }
 
 function recordInputs<T>(
@@ -154,15 +150,22 @@ function checkObject(bytes: Uint8Array, isLines: boolean): void {
   );
 }
 
+interface ParquetRows {
+  readonly columns: readonly Field[];
+  rows(): Rows<Row>;
+}
+
 async function parquetRows(
   context: CommandContext,
   file: InputFile,
   cleanup: DisposableStack,
-): Promise<() => Rows<Row>> {
-  const [{ openParquet }, { findParquetFiles }] = await Promise.all([
-    import("../../processing/sql/parquet/parquet_table.ts"),
-    import("../sql_shell/parquet_location.ts"),
-  ]);
+): Promise<ParquetRows> {
+  const [{ openParquet }, { printedScalarOf }, { findParquetFiles }] =
+    await Promise.all([
+      import("../../processing/sql/parquet/parquet_table.ts"),
+      import("../../processing/sql/parquet/scalars.ts"),
+      import("../sql_shell/parquet_location.ts"),
+    ]);
   const isFile = file.saved !== null ||
     !file.isPipe && !file.name.startsWith("s3://") &&
       context.host.disk.stat(file.name)?.isDirectory === false;
@@ -190,6 +193,7 @@ async function parquetRows(
       },
     }],
     found?.foldersOf ?? (() => new Map()),
+    printedScalarOf,
   );
   const write = jsonWriter({ kind: "STRUCT", fields: columns }, {
     timesAsText: true,
@@ -199,9 +203,12 @@ async function parquetRows(
   async function* lists(): AsyncGenerator<readonly Row[]> {
     for await (const { rows } of batches()) yield rows;
   }
-  return () => ({
-    unit: "row",
-    lists: lists(),
-    toJson: (row) => encodeUtf8Pooled(write(row)),
-  });
+  return {
+    columns,
+    rows: () => ({
+      unit: "row",
+      lists: lists(),
+      toJson: (row) => encodeUtf8Pooled(write(row)),
+    }),
+  };
 }

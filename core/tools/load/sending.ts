@@ -21,25 +21,15 @@ import type { InputPlace } from "../cli/formats/input_place.ts";
 import type { Receipt } from "../../client/producer/producer_record.ts";
 import { RejectedWithBatchError } from "../../client/producer/produce_call.ts";
 import type { KeyPartitioner } from "../../client/producer/key_partitioners.ts";
-import type { ExpiryCheck } from "./expiry.ts";
-import type { PlainJsonCheck } from "./plain_json.ts";
-import type { TombstoneCheck } from "./tombstones.ts";
+import { changedRecord, type Checks, type Target } from "./target.ts";
 
 interface SendingOptions {
-  readonly topic: string;
-  readonly partition: number | undefined;
-  /** If set, the partitions in the input are ignored. */
-  readonly partitioner: "key" | "round-robin" | undefined;
+  readonly target: Target;
+  readonly checks: Checks;
   /** The producer's own partitioner. */
   readonly partitionOfKey: KeyPartitioner;
-  readonly key: Uint8Array | undefined;
-  readonly headers: readonly { key: string; value: Uint8Array }[];
   /** Whether a person types the records, and sees each acknowledgement. */
   readonly isTyped: boolean;
-  readonly emptyIsNull: boolean;
-  readonly expiry: ExpiryCheck;
-  readonly plainJson: PlainJsonCheck;
-  readonly tombstones: TombstoneCheck;
   /** The minimum time between two records. */
   readonly intervalMs: number;
   /** `null` sends them without transactions. */
@@ -185,29 +175,12 @@ export class Sending {
   }
 
   /** @returns What to wait for before the next record, if anything. */
-  #send(record: InputRecord, source: RecordSource): Promise<void> | undefined {
-    const { partition, key = record.key, headers, emptyIsNull } = this.#options;
-    const { place } = source.records;
-    if (this.#options.expiry.isSuspect(record.timestampMs)) {
-      return this.#options.expiry.confirm(record.timestampMs, `${place}`)
-        .then(() => this.#send(record, source));
-    }
-    const { plainJson, tombstones, partitioner } = this.#options;
-    const value = emptyIsNull && record.value?.length === 0
-      ? null
-      : record.value;
-    if (plainJson.isSuspect(value)) {
-      return plainJson.confirm(`${place}`).then(() =>
-        this.#send(record, source)
-      );
-    }
-    if (
-      value === null && key !== null && tombstones.isDue &&
-      (partition ?? (partitioner ? undefined : record.partition)) === undefined
-    ) {
-      return tombstones.check(key, `${place}`).then(() =>
-        this.#send(record, source)
-      );
+  #send(given: InputRecord, source: RecordSource): Promise<void> | undefined {
+    const { target, checks } = this.#options, { place } = source.records;
+    const record = changedRecord(given, target);
+    const confirmed = checks.confirm(record, place);
+    if (confirmed !== undefined) {
+      return confirmed.then(() => this.#send(given, source));
     }
     const sent = this.#options.committing?.accept() ?? this.#sent;
     if (this.#receipt?.source !== source || this.#receipt.sent !== sent) {
@@ -218,17 +191,11 @@ export class Sending {
       };
     }
     this.#readCount++;
-    const changed = {
-      partition: partition ?? tombstones.partition ??
-        this.#partitionOf(record, key, place),
-      timestampMs: record.timestampMs,
-      wideTimestampMs: record.wideTimestampMs,
-      key,
-      value,
-      headers: headers.length === 0
-        ? record.headers
-        : [...record.headers, ...headers],
-    };
+    const partition = target.partition ?? checks.tombstones.partition ??
+      this.#partitionOf(record, place);
+    const changed = partition === record.partition
+      ? record
+      : { ...record, partition };
     return this.#writer.send(changed, place.number, this.#receipt.callback);
   }
 
@@ -254,7 +221,7 @@ export class Sending {
         ? ` at offset ${offset}`
         : ` at offsets ${offset} to ${offset + count - 1}`;
       this.#context.note(
-        `sent to ${this.#options.topic}:${partition}${offsets}`,
+        `sent to ${this.#options.target.topic}:${partition}${offsets}`,
       );
     };
     return receipt;
@@ -262,15 +229,13 @@ export class Sending {
 
   /** `undefined` leaves the choice to the producer. */
   #partitionOf(
-    { partition }: InputRecord,
-    key: Uint8Array | null,
+    { partition, key }: InputRecord,
     place: InputPlace,
   ): number | undefined {
-    const { partitioner, topic } = this.#options;
+    const { partitioner, topic } = this.#options.target;
     if (partitioner === "round-robin" && key === null) {
       return this.#turn++ % this.#partitionCount;
     }
-    if (partitioner !== undefined) return undefined;
     if (partition === undefined || this.#hasWarnedOfPartition) return partition;
     if (partition >= this.#partitionCount) {
       this.#hasWarnedOfPartition = true;
@@ -351,7 +316,7 @@ export class Sending {
 
   /** A record for an offline partition fails with a plain timeout. */
   #offlineText(): string {
-    const { topic } = this.#options;
+    const { topic } = this.#options.target;
     const partitions =
       this.#writer.producer.cluster.metadata.topics.get(topic)?.partitions ??
         [];
@@ -364,7 +329,7 @@ export class Sending {
   /** Reports how many records went to each partition. @returns The exit code. */
   report(): number {
     const context = this.#context;
-    const { topic, committing } = this.#options;
+    const { target: { topic }, committing } = this.#options;
     if (committing === null) this.#reportNeighbors();
     const total = this.#sent.count;
     const failed = committing !== null

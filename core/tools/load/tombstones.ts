@@ -35,7 +35,7 @@ export class TombstoneCheck {
   partition: number | undefined;
   /** Whether `check` must run before a tombstone is sent by its key's hash. */
   isDue: boolean;
-  readonly #context: CommandContext;
+  #context: CommandContext;
   readonly #config: Map<string, string>;
   readonly #flags: CheckFlags;
 
@@ -48,6 +48,12 @@ export class TombstoneCheck {
     this.#config = config;
     this.#flags = flags;
     this.isDue = !config.has("partitioner");
+  }
+
+  /** Keeps what it has found, and prints further messages in this context. */
+  continuedIn(context: CommandContext): this {
+    this.#context = context;
+    return this;
   }
 
   /** @throws If tombstones may miss their keys, and the user does not accept that. */

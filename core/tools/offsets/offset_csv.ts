@@ -125,6 +125,8 @@ export function parseOffsetCsv(
   const first = lines.findIndex((line) => line.trim() !== "");
   const separator = separatorOf(lines[first] ?? "");
   const header = headerOf(splitLine(lines[first] ?? "", separator));
+  /** In a spreadsheet, an empty cell often stands for the one above it. */
+  let groupAbove: string | null = null;
   lines.forEach((line, index) => {
     const cells = splitLine(line, separator);
     if (cells.every((cell) => cell === "")) return;
@@ -151,7 +153,15 @@ export function parseOffsetCsv(
       throw wrong("expected an offset of at most 9223372036854775807");
     }
     if (!isTopicName(topic)) throw wrong("expected a topic name");
-    const named = cell("group") ?? null;
+    // Kafka allows a group without a name, and an export quotes only that cell.
+    const isUnfilled = cell("group") === "" && !/^"",[^"]/.test(line);
+    const named = isUnfilled ? null : cell("group") ?? null;
+    if (isUnfilled && groupAbove !== null && !groups.includes(groupAbove)) {
+      throw wrong(
+        `has no group: if it belongs to ${groupAbove}, fill in the cell`,
+      );
+    }
+    groupAbove = named ?? groupAbove;
     if (named === null && groups.length !== 1) {
       throw wrong(
         groups.length === 0

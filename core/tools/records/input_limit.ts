@@ -57,7 +57,6 @@ export function inputLimit(
   // The margin is for separators and field names.
   const limitOf = (bytes: number): TakeLimit => ({
     sizeBytes: bytes + CHUNK_BYTES,
-    searchBytes: textBytesMax + CHUNK_BYTES,
     onExceeded,
   });
   return limitOf(Math.min(textBytesMax, FIRST_LIMIT_BYTES));

@@ -45,18 +45,3 @@ export function kindOfFile(path: string, flag: string): SchemaKind {
     `${path}: a schema file's name must end in .avsc, .proto or .json (JSON Schema); otherwise pass ${flag}`,
   );
 }
-
-/** @param others Further values of the flag, for the error. */
-export function sidesOf(
-  flag: string,
-  text: string,
-  ...others: string[]
-): ("key" | "value")[] {
-  if (text === "both") return ["key", "value"];
-  if (text === "key" || text === "value") return [text];
-  throw new UsageError(
-    `${flag}: expected one of ${
-      ["value", "key", "both", ...others].join(", ")
-    }, got ${text}`,
-  );
-}

@@ -6,6 +6,16 @@ import { RecordError } from "../formats/format.ts";
 const [SPACE, QUOTE, MINUS, POINT, ZERO] = [0x20, 0x22, 0x2d, 0x2e, 0x30];
 /** A DOUBLE holds this many digits, and their power of ten, exactly. */
 const DIGITS_MAX = 15;
+/** What follows a backslash in PostgreSQL's text format, and what it stands for. */
+const ESCAPES: Readonly<Record<string, string>> = {
+  "\\": "\\",
+  b: "\b",
+  f: "\f",
+  n: "\n",
+  r: "\r",
+  t: "\t",
+  v: "\v",
+};
 
 export class CsvCells {
   /** Whether the last result of `number` had a decimal point. */
@@ -19,9 +29,14 @@ export class CsvCells {
   readonly #isSpaced: boolean;
   #bytes: Uint8Array = new Uint8Array(0);
 
-  constructor(delimiter: string, header: readonly string[]) {
+  /** @param isEscaped Whether the file is in PostgreSQL's text format, which has escapes and no quoting. */
+  constructor(
+    delimiter: string,
+    header: readonly string[],
+    private readonly isEscaped: boolean = false,
+  ) {
     this.#code = delimiter.charCodeAt(0);
-    this.#isSpaced = header.length > 1 &&
+    this.#isSpaced = !isEscaped && header.length > 1 &&
       header.slice(1).every((cell) => cell.startsWith(" "));
     this.starts = new Int32Array(header.length);
     this.ends = new Int32Array(header.length);
@@ -39,7 +54,7 @@ export class CsvCells {
     const { length } = this.#bytes = bytes;
     for (let count = 0, at = 0;; at++) {
       if (this.#isSpaced && count > 0 && bytes[at] === SPACE) at++;
-      const isQuoted = at < length && bytes[at] === QUOTE;
+      const isQuoted = at < length && bytes[at] === QUOTE && !this.isEscaped;
       const start = isQuoted ? ++at : at;
       let end: number;
       if (isQuoted) {
@@ -88,6 +103,9 @@ export class CsvCells {
 
   text(column: number): string {
     const text = sliceText(this.#bytes, this.starts[column], this.ends[column]);
+    if (this.isEscaped) {
+      return text.replace(/\\([\\bfnrtv])/g, (_, letter) => ESCAPES[letter]);
+    }
     return this.areQuoted[column] === 1 ? text.replaceAll('""', '"') : text;
   }
 

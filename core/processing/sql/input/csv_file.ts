@@ -10,11 +10,22 @@ import type { ReadChunk } from "../../../platform/base/read_chunk.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { RecordError } from "../formats/format.ts";
 import { cellsOf } from "../formats/delimited.ts";
-import { csvRowEnd, firstLines, type Runs, textRows } from "./text_rows.ts";
+import { CsvCells } from "./csv_cells.ts";
+import {
+  csvRowEnd,
+  firstLines,
+  lineEnd,
+  type Runs,
+  textRows,
+} from "./text_rows.ts";
 
 export interface CsvFile {
   readonly delimiter: string;
   readonly header: readonly string[];
+  /** See `CsvOptions`. */
+  readonly isEscaped: boolean;
+  /** Whether there is a header line, and each of its names is in quotes. */
+  readonly isHeaderQuoted: boolean;
   /** The rows below the header. @param read The file from its start, in place of `open`. */
   rows(runs?: Runs, read?: ReadChunk): AsyncGenerator<TopicRecord[]>;
   /** Messages for standard error. */
@@ -34,52 +45,106 @@ interface Reading {
 const SAMPLE_LINE_COUNT = 200;
 const TITLE_COUNT_MAX = 9;
 
+export interface CsvOptions {
+  /** The separator, if the user has named it. */
+  readonly delimiter: string | undefined;
+  /** Whether the file's name or format promises tabs. */
+  readonly isTsv: boolean;
+  /** The columns of a file without a header line. */
+  readonly names?: readonly string[];
+  /** Whether the file is in PostgreSQL's text format, which has escapes and no quoting. */
+  readonly isEscaped?: boolean;
+}
+
+/** A file has no header line, because it has no lines. */
+export class EmptyFileError extends RecordError {}
+
+/** The first lines of a file. */
+interface Sample {
+  readonly lines: readonly string[];
+  readonly isWhole: boolean;
+}
+
 /**
  * @param open Opens the file at its start.
- * @param given The separator, if the user has named it.
- * @param isTsv Whether the file's name or format promises tabs.
  * @throws {RecordError} If the file is empty, or can be read in two ways.
  */
 export async function openCsv(
   open: () => ReadChunk,
   path: string,
-  given: string | undefined,
-  isTsv: boolean,
+  { delimiter: given, isTsv, names, isEscaped = false }: CsvOptions,
 ): Promise<CsvFile> {
-  const lines = await firstLines(open(), path, SAMPLE_LINE_COUNT);
+  const sample = await firstLines(open(), path, SAMPLE_LINE_COUNT);
+  const { lines } = sample;
   // Excel's line that names the separator.
   const declared = /^"?sep=([\t -~])"?$/i.exec(lines[0] ?? "")?.[1];
   if (declared !== undefined) lines.shift();
-  if (lines.length === 0) {
-    throw new RecordError(
+  if (lines.length === 0 && names === undefined) {
+    throw new EmptyFileError(
       `${path} is empty; its first line must name the columns`,
     );
   }
   const named = given ?? declared;
-  const reading = named !== undefined
-    ? readingOf(lines, named, true)
+  const reading = names !== undefined
+    ? null
+    : named !== undefined
+    ? readingOf(sample, named, true)
     : isTsv
-    ? tabReading(lines, path)
-    : detect(lines, path);
-  checkNoTitle(reading, path);
-  const { delimiter, titleCount } = reading;
+    ? tabReading(sample, path)
+    : detect(sample, path);
+  if (reading !== null) checkNoTitle(reading, path);
+  const delimiter = reading?.delimiter ?? named ??
+    (isTsv ? "\t" : separatorFor(names!.length, sample, path));
+  const titleCount = reading?.titleCount ?? 0;
   const aboveCount = titleCount + Number(declared !== undefined);
+  const rowEnd = isEscaped ? lineEnd : csvRowEnd(delimiter);
   const rows = (skippedCount: number, runs?: Runs, read = open()) =>
-    textRows(read, path, csvRowEnd(delimiter), skippedCount, runs);
-  const { value: [header] } = await rows(aboveCount).next();
+    textRows(read, path, rowEnd, skippedCount, runs);
+  const line: Uint8Array | null = names === undefined
+    ? (await rows(aboveCount).next()).value[0].value
+    : null;
+  const header = names ?? cellsOf(decodeUtf8(line!), delimiter);
+  const cells = new CsvCells(delimiter, header);
+  if (line !== null) cells.split(line);
   return {
     delimiter,
-    header: cellsOf(decodeUtf8(header.value!), delimiter),
-    rows: (runs, read) => rows(aboveCount + 1, runs, read),
+    header,
+    isEscaped,
+    isHeaderQuoted: header.every((name, at) =>
+      name === "" || cells.areQuoted[at] === 1
+    ),
+    rows: (runs, read) => rows(aboveCount + Number(line !== null), runs, read),
     notes: titleCount === 0
       ? []
       : [`${path}: skipped ${titleCount} line(s) above the header`],
   };
 }
 
+/** The separator of a file without a header. If none gives that many cells, the first row's error says so. */
+function separatorFor(cellCount: number, sample: Sample, path: string): string {
+  const [best, second] = SEPARATORS.map((delimiter) => {
+    const rows = sampleRows(sample.lines, delimiter);
+    const fits = cellCount > 1 && rows[0]?.length === cellCount;
+    return { delimiter, height: fits ? tableHeight(rows) : 0 };
+  }).sort((a, b) => b.height - a.height);
+  if (second.height === 0 || second.height < best.height) return best.delimiter;
+  throw twoSeparatorsError(path, best.delimiter, second.delimiter);
+}
+
+function twoSeparatorsError(
+  path: string,
+  ...separators: string[]
+): RecordError {
+  const [a, b] = separators.map((each) => `'${each.replace("\t", "\\t")}'`);
+  return new RecordError(
+    `${path}: its cells may be separated by ${a} or by ${b}; name the separator, as in --delimiter ${b}`,
+  );
+}
+
 /** The separator that keeps the header's number of cells for the most rows. */
-function detect(lines: readonly string[], path: string): Reading {
-  const all = SEPARATORS.map((each) => readingOf(lines, each, false));
+function detect(sample: Sample, path: string): Reading {
+  const { lines } = sample;
+  const all = SEPARATORS.map((each) => readingOf(sample, each, false));
   const tables = all.filter(({ height, rows }) =>
     height >= Math.min(2, rows.length)
   );
@@ -102,20 +167,15 @@ function detect(lines: readonly string[], path: string): Reading {
     return best;
   }
   if (second.height === 0 || isWhole(best) && !isWhole(second)) return best;
-  const [a, b] = [best, second].map(({ delimiter }) =>
-    `'${delimiter.replace("\t", "\\t")}'`
-  );
-  throw new RecordError(
-    `${path}: its cells may be separated by ${a} or by ${b}; name the separator, as in --delimiter ${b}`,
-  );
+  throw twoSeparatorsError(path, best.delimiter, second.delimiter);
 }
 
 /** A table with another separator would pass as a single column. */
-function tabReading(lines: readonly string[], path: string): Reading {
-  const reading = readingOf(lines, "\t", true);
+function tabReading(sample: Sample, path: string): Reading {
+  const reading = readingOf(sample, "\t", true);
   const other = reading.height === 0 &&
     SEPARATORS.find((each) =>
-      startsTable(readingOf(lines, each, false).rows, false)
+      startsTable(readingOf(sample, each, false).rows, false)
     );
   if (!other) return reading;
   throw new RecordError(
@@ -124,16 +184,14 @@ function tabReading(lines: readonly string[], path: string): Reading {
 }
 
 function readingOf(
-  lines: readonly string[],
+  { lines, isWhole }: Sample,
   delimiter: string,
   isNamed: boolean,
 ): Reading {
   const rowsBelow = (count: number) => {
     const rows = sampleRows(lines.slice(count), delimiter);
     // The sample may end inside a quoted cell.
-    const isTruncated = lines.length >= SAMPLE_LINE_COUNT - 1 &&
-      rows.length > 1;
-    return isTruncated ? rows.slice(0, -1) : rows;
+    return !isWhole && rows.length > 1 ? rows.slice(0, -1) : rows;
   };
   let titleCount = lines.slice(0, TITLE_COUNT_MAX + 1).findIndex((line) =>
     !isTitle(sampleRows([line], delimiter)[0])

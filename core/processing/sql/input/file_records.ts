@@ -143,7 +143,7 @@ async function csvStream(
   { prefix, delimiter }: Inference,
 ): Promise<FileStream> {
   const isTsv = /\.tsv(\.gz)?$/i.test(path);
-  const file = await openCsv(open, path, delimiter, isTsv);
+  const file = await openCsv(open, path, { delimiter, isTsv });
   const records = () => file.rows();
   const { source, notes } = await inferCsv(
     path,

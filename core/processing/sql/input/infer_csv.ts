@@ -32,6 +32,8 @@ export interface InferredCsv {
   readonly ambiguousCells: readonly (string | null)[];
   /** For each column, the text that keeps it from being a column of numbers. */
   readonly strayTexts: readonly (StrayText | null)[];
+  /** For each column, whether any cell has a value. Without one, the type is STRING. */
+  readonly haveValues: readonly boolean[];
   /** Whether the header looks like a row. */
   readonly isHeaderData: boolean;
 }
@@ -50,16 +52,20 @@ export function columnNames(
   return [...names];
 }
 
-/** @param read Reads the rows below the header. */
+/**
+ * @param read Reads the rows below the header.
+ * @param isEscaped See `CsvCells`.
+ */
 export async function inferCsv(
   path: string,
   header: readonly string[],
   read: (runs: Runs) => AsyncIterable<readonly TopicRecord[]>,
   delimiter: string,
+  isEscaped: boolean = false,
 ): Promise<InferredCsv> {
   const types = header.map((): SqlType | null => null);
   const numbers = header.map(() => new ColumnNumbers(path));
-  const cells = new CsvCells(delimiter, header);
+  const cells = new CsvCells(delimiter, header, isEscaped);
   const hasTimes = header.map(() => false);
   const hasDates = header.map(() => false);
   const points = header.map(() => new NumberPoints(path));
@@ -150,6 +156,7 @@ export async function inferCsv(
     source,
     ambiguousCells,
     strayTexts: numbers.map((each) => each.strayText),
+    haveValues: types.map((type) => type !== null),
     isHeaderData,
     notes: [
       ...isHeaderData
@@ -217,7 +224,9 @@ function cellType(cell: string, delimiter: string): SqlType | null {
   if (MISSING.test(text)) return null;
   if (
     /^[+-]?((0|[1-9]\d*)(\.\d+)?|\.\d+)([eE][+-]?\d+)?$/.test(text) &&
-    !/^\+\d+$/.test(text)
+    !/^\+\d+$/.test(text) &&
+    // A code such as 123e456 is beyond any double.
+    Number.isFinite(Number(text))
   ) return DOUBLE;
   return /^(true|false)$/i.test(text) ? BOOLEAN : STRING;
 }

@@ -22,7 +22,9 @@ const { Buffer } = process.getBuiltinModule("node:buffer");
 
 /** Longer lists would survive minor garbage collections. */
 const LIST_LENGTH_MAX = 2048;
-const ROW_BYTES_MAX = 128 * MIB;
+/** A row is held several times, as bytes, as text and as JSON. */
+const ROW_BYTES_MAX = 16 * MIB;
+const SAMPLE_BYTES_MAX = MIB;
 const NO_HEADERS: TopicRecord["headers"] = [];
 const [LF, CR, SPACE, QUOTE] = [10, 13, 32, 34];
 const [OPEN_ARRAY, CLOSE_ARRAY] = [0x5b, 0x5d];
@@ -75,19 +77,25 @@ export async function firstText(
   return chunk === null ? "" : decodeLatin1(chunk.subarray(0, 64 * 1024));
 }
 
-/** The first lines of a file that are not empty. */
+/** The first lines of a file that are not empty: at most `count`, and fewer if they are long. */
 export async function firstLines(
   file: ReadChunk,
   path: string,
   count: number,
-): Promise<string[]> {
+): Promise<{ lines: string[]; isWhole: boolean }> {
   const lines: string[] = [];
+  let sizeBytes = 0;
   for await (const list of textRows(file, path, lineEnd)) {
     for (const { value } of list) {
-      if (lines.push(decodeUtf8(value!)) === count) return lines;
+      sizeBytes += value!.length;
+      if (
+        lines.push(decodeUtf8(value!)) === count || sizeBytes > SAMPLE_BYTES_MAX
+      ) {
+        return { lines, isWhole: false };
+      }
     }
   }
-  return lines;
+  return { lines, isWhole: true };
 }
 
 /** The end of the row that starts here; -1 if the bytes end inside quotes or braces. */
@@ -174,7 +182,9 @@ async function extended(
   rest: Uint8Array,
   read: ReadChunk,
 ): Promise<{ bytes: Uint8Array; isLast: boolean }> {
-  const wantedBytes = rest.length > MIB / 4 ? 2 * rest.length : 0;
+  const wantedBytes = rest.length > MIB / 4
+    ? Math.min(2 * rest.length, ROW_BYTES_MAX)
+    : 0;
   let [bytes, size] = [rest, rest.length];
   do {
     const chunk = await read();
@@ -228,18 +238,22 @@ class RowSplitter {
 
   /** @param rest The bytes after the last complete row of a chunk. */
   checkRest(rest: Uint8Array, isLast: boolean): void {
-    if (rest.length > ROW_BYTES_MAX) {
-      throw this.#error(
-        `the row is longer than ${
-          ROW_BYTES_MAX / MIB
-        } MiB; a quote or brace may never be closed`,
-      );
-    }
+    // The rest may end with a line break.
+    this.#checkSize(rest.length - 1);
     if (isLast && this.#openArrayCount > 0) {
       throw this.#error(
         "the array is never closed, so the file may be truncated",
       );
     }
+  }
+
+  #checkSize(rowBytes: number): void {
+    if (rowBytes <= ROW_BYTES_MAX) return;
+    throw this.#error(
+      `the row is longer than the limit of ${
+        ROW_BYTES_MAX / MIB
+      } MiB; check that its quotes and braces are closed`,
+    );
   }
 
   #error(reason: string): FileError {
@@ -291,6 +305,7 @@ class RowSplitter {
         throw this.#error("a quote or brace is never closed");
       }
       if (end < 0 || end > limit) break;
+      this.#checkSize(end - at);
       const isBlank = byte === SPACE && /^ +$/.test(text.slice(at, end));
       if (!isBlank && this.offset++ >= 0) {
         records.push({

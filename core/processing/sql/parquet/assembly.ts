@@ -7,6 +7,7 @@ import type { SchemaTree } from "hyparquet";
 import { textOf } from "../../values/java_text.ts";
 import { type SqlType, STRING, type Value } from "../../values/sql_type.ts";
 import { Leaf } from "./leaf.ts";
+import type { ScalarOf } from "./scalars.ts";
 
 /** A node of the schema. `read` takes its next value from its leaves. */
 export interface Assembler {
@@ -21,20 +22,25 @@ interface Place {
   readonly node: SchemaTree;
   readonly definitionLevel: number;
   readonly repetitionLevel: number;
+  readonly scalarOf: ScalarOf;
 }
 
 /** One for each top-level column. */
-export function assemblersOf(root: SchemaTree): Assembler[] {
+export function assemblersOf(
+  root: SchemaTree,
+  scalarOf: ScalarOf,
+): Assembler[] {
   return childrenOf({
     path: [root],
     node: root,
     definitionLevel: 0,
     repetitionLevel: 0,
+    scalarOf,
   }).map(fieldOf);
 }
 
 function childrenOf(
-  { path, node, definitionLevel, repetitionLevel }: Place,
+  { path, node, definitionLevel, repetitionLevel, scalarOf }: Place,
 ): Place[] {
   return node.children.map((child) => ({
     path: [...path, child],
@@ -42,6 +48,7 @@ function childrenOf(
     definitionLevel: definitionLevel +
       Number(child.element.repetition_type !== "REQUIRED"),
     repetitionLevel: repetitionLevel + Number(isRepeated(child)),
+    scalarOf,
   }));
 }
 
@@ -91,7 +98,11 @@ function contentOf(place: Place): Assembler {
     if (element.type === undefined) {
       throw new Error(`the group ${element.name} has no fields`);
     }
-    const leaf = new Leaf(place.path, place.repetitionLevel > 0);
+    const leaf = new Leaf(
+      place.path,
+      place.repetitionLevel > 0,
+      place.scalarOf(element),
+    );
     return { type: leaf.scalar.type, leaves: [leaf], read: () => leaf.take() };
   }
   const [entry] = children;

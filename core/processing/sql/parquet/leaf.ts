@@ -11,7 +11,7 @@ import {
 import { readPlain } from "hyparquet/plain";
 import type { Value } from "../../values/sql_type.ts";
 import { checkCrc, DECOMPRESSORS } from "./codecs.ts";
-import { type Scalar, scalarOf } from "./scalars.ts";
+import type { Scalar } from "./scalars.ts";
 
 /** A file or an object. */
 export interface ByteSource {
@@ -63,7 +63,6 @@ const readerOf = (bytes: Uint8Array) => ({
 });
 
 export class Leaf {
-  readonly scalar: Scalar;
   #chunk!: ChunkReader;
   #page = NO_PAGE;
   #queue: Page[] = [];
@@ -76,9 +75,8 @@ export class Leaf {
   constructor(
     readonly path: readonly SchemaTree[],
     private readonly isRepeated: boolean,
-  ) {
-    this.scalar = scalarOf(path.at(-1)!.element);
-  }
+    readonly scalar: Scalar,
+  ) {}
 
   open(source: ByteSource, chunk: ColumnMetaData): void {
     this.#chunk = new ChunkReader(source, chunk, this);

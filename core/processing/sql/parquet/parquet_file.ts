@@ -21,6 +21,7 @@ import {
 import type { Scan, ValueRange } from "../batch/table.ts";
 import { type Assembler, assemblersOf } from "./assembly.ts";
 import type { ByteSource } from "./leaf.ts";
+import { type ScalarOf, scalarOf } from "./scalars.ts";
 
 /** Consecutive rows, and the number of the first among all rows of the table. */
 export interface RowBatch {
@@ -66,7 +67,10 @@ export function isPlainName(name: string): boolean {
   return /^\w+$/.test(name);
 }
 
-export async function readFooter(source: ByteSource): Promise<ParquetFile> {
+export async function readFooter(
+  source: ByteSource,
+  scalars: ScalarOf = scalarOf,
+): Promise<ParquetFile> {
   if (source.sizeBytes < FRAME_BYTES) {
     throw new Error(
       `it has only ${source.sizeBytes} bytes; wait for its writer, or remove it`,
@@ -83,7 +87,7 @@ export async function readFooter(source: ByteSource): Promise<ParquetFile> {
     },
   );
   const root = parquetSchema(metadata);
-  const assemblers = assemblersOf(root);
+  const assemblers = assemblersOf(root, scalars);
   const fields = inUpperCase(
     assemblers.map(({ type }, index) => ({
       name: root.children[index].element.name,

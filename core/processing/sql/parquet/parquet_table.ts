@@ -21,11 +21,11 @@ import { RecordError } from "../formats/format.ts";
 import type { ByteSource } from "./leaf.ts";
 import {
   isPlainName,
-  type ParquetFile,
   readFooter,
   readRows,
   type RowBatch,
 } from "./parquet_file.ts";
+import type { ScalarOf } from "./scalars.ts";
 
 export interface ParquetTable {
   readonly columns: readonly Field[];
@@ -40,13 +40,14 @@ type FolderValues = ReadonlyMap<string, string | null>;
 export async function openParquet(
   sources: readonly ByteSource[],
   foldersOf: (source: ByteSource) => FolderValues,
+  scalars?: ScalarOf,
 ): Promise<ParquetTable> {
   let columns: Field[] = [];
   for (const source of sources) {
-    const file = await readFooter(source).catch((error) => {
+    const file = await readFooter(source, scalars).catch((error) => {
       throw withFileName(source, error);
     });
-    columns = addFileColumns(columns, file);
+    columns = addFileColumns(columns, source.name, file.fields);
   }
   const folders = sources.map((source) => normalizeNames(foldersOf(source)));
   const spellings = new Map(
@@ -68,7 +69,7 @@ export async function openParquet(
       const constantOf = ({ name, type }: Field) =>
         castTo(STRING, type)?.(folders[index].get(name) ?? null) ?? null;
       try {
-        const file = await readFooter(source);
+        const file = await readFooter(source, scalars);
         offset = yield* readRows(file, { columns, constantOf, offset }, scan);
       } catch (error) {
         throw withFileName(source, error);
@@ -78,18 +79,32 @@ export async function openParquet(
   return { columns, batches };
 }
 
+/** @throws {RecordError} If two tables disagree on a column's type. */
+export function checkSameTypes(
+  tables: readonly {
+    readonly name: string;
+    readonly columns: readonly Field[];
+  }[],
+): void {
+  tables.reduce(
+    (all: Field[], { name, columns }) => addFileColumns(all, name, columns),
+    [],
+  );
+}
+
 /** Adds a file's new columns, and widens the types of the others. */
 function addFileColumns(
   columns: readonly Field[],
-  { source, fields }: ParquetFile,
+  name: string,
+  fields: readonly Field[],
 ): Field[] {
   const widen = (known: SqlType, added: SqlType): SqlType => {
     const type = widerType(known, added);
     // STRING is also the result for types that have nothing in common.
     if (type !== STRING || known.kind === added.kind) return type;
     throw new RecordError(
-      `${source.name} has ${typeText(added)} where the files before it have ` +
-        `${typeText(known)}; query them separately`,
+      `${name} has ${typeText(added)} where the files before it have ` +
+        `${typeText(known)}; read them separately`,
     );
   };
   return mergeFields(columns, fields, { addsFields: true, others: widen });

@@ -20,6 +20,7 @@ import {
 } from "../../values/sql_type.ts";
 import type { Scan } from "../batch/table.ts";
 import { assemblersOf } from "./assembly.ts";
+import { scalarOf } from "./scalars.ts";
 import { openParquet } from "./parquet_table.ts";
 import { ParquetEncoder } from "./parquet_writer.ts";
 
@@ -178,7 +179,8 @@ Deno.test("legacy list layouts have the item types that the format prescribes", 
     list(node("array", { converted_type: "LIST" }, int)),
   );
   equal(
-    assemblersOf(root as never).map(({ type }) => typeText(type)).join(" ")
+    assemblersOf(root as never, scalarOf).map(({ type }) => typeText(type))
+      .join(" ")
       .replaceAll("INTEGER", "I"),
     "ARRAY<I> ARRAY<I> ARRAY<STRUCT<`i` I>> ARRAY<STRUCT<`i` I>> ARRAY<I> ARRAY<ARRAY<I>>",
   );

@@ -5,8 +5,8 @@
 import type { SchemaElement } from "hyparquet";
 import { parseFloat16 } from "hyparquet/convert";
 import { decodeUtf8, encodeHex } from "../../../platform/base/bytes.ts";
-import { fromTwosComplement } from "../../schemas/scalars.ts";
-import { preciseText } from "../../values/iso_time.ts";
+import { floatJson, fromTwosComplement } from "../../schemas/scalars.ts";
+import { preciseText, timestampText } from "../../values/iso_time.ts";
 import {
   BIGINT,
   BOOLEAN,
@@ -28,6 +28,8 @@ export interface Scalar {
   /** Whether `convert` also takes the column's statistics, which then bound its values in SQL's order. */
   readonly isOrdered?: boolean;
 }
+
+export type ScalarOf = (element: SchemaElement) => Scalar;
 
 const DIGITS: Readonly<Record<string, 3 | 6 | 9>> = {
   MILLIS: 3,
@@ -142,6 +144,27 @@ export function scalarOf(element: SchemaElement): Scalar {
       // A copy, so that a value that a query keeps does not keep its page.
       return { type: BYTES, convert: (bytes) => new Uint8Array(bytes) };
   }
+}
+
+/**
+ * As `scalarOf`, for values that are printed, and not computed with. A 32-bit float keeps its own
+ * digits, such as 19.99, and a timestamp without a zone stays without one.
+ */
+export function printedScalarOf(element: SchemaElement): Scalar {
+  const { type, logical_type: logical } = element;
+  if (type === "FLOAT") {
+    return {
+      type: DOUBLE,
+      convert: (value) =>
+        Number.isFinite(value) ? Number(floatJson(value, "plain")) : value,
+    };
+  }
+  const scalar = scalarOf(element);
+  const isLocal = logical?.type === "TIMESTAMP" && !logical.isAdjustedToUTC;
+  return scalar.type !== TIMESTAMP || !isLocal ? scalar : {
+    type: preciseTimestamp(6, false),
+    convert: (count) => timestampText(scalar.convert(count) as number),
+  };
 }
 
 /** An ISO 8601 duration, from unsigned counts of months, days and milliseconds. */

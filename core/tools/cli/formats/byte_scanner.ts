@@ -10,8 +10,6 @@ export type { ReadChunk };
 /** The size limit for a single read. */
 export interface TakeLimit {
   readonly sizeBytes: number;
-  /** How far `TooLongError.findEnd` searches. */
-  readonly searchBytes: number;
   /** Called when more than `sizeBytes` are unread. Returns the error message, or a higher limit. */
   readonly onExceeded: (unread: Uint8Array) => Promise<string | TakeLimit>;
 }
@@ -25,12 +23,8 @@ export interface Line {
   readonly end: number;
 }
 
-/** Whether a piece ends in this chunk. `sizeBytes` counts the piece up to the end of the chunk. */
-type EndsIn = (chunk: Uint8Array, sizeBytes: number) => boolean;
-
 const LINE_FEED = 10;
 const LINE_END = Uint8Array.of(LINE_FEED);
-const hasLineFeed: EndsIn = (chunk) => chunk.includes(LINE_FEED);
 
 /** A buffer that outgrows this gets twice the size of the limit, up to twice `RESERVED_MAX_BYTES`. */
 const DOUBLING_MAX_BYTES = 8 * 1024 * 1024;
@@ -38,14 +32,9 @@ const RESERVED_MAX_BYTES = 128 * 1024 * 1024;
 
 /** The input exceeds the size limit. The caller knows its position. */
 export class TooLongError extends UsageError {
-  /** @param findEnd Discards more input, to learn whether the piece has an end. */
-  constructor(message: string, readonly findEnd: () => Promise<boolean>) {
-    super(message);
-  }
-
   /** The same error, with a location such as `line 3`. */
   at(place: string): TooLongError {
-    return new TooLongError(`${place}: ${this.message}`, this.findEnd);
+    return new TooLongError(`${place}: ${this.message}`);
   }
 }
 
@@ -109,7 +98,7 @@ export class ByteScanner {
   async line(): Promise<Line | null> {
     // Most lines end in the next chunk, and need no copy.
     const line = this.bufferedLine() ??
-      (await this.#fill(hasLineFeed) ? this.bufferedLine() : null);
+      (await this.#fill() ? this.bufferedLine() : null);
     if (line !== null || this.#size() === 0) return line;
     const { bytes } = await this.until(LINE_END);
     return { bytes, buffer: bytes.buffer, start: 0, end: bytes.length };
@@ -123,8 +112,6 @@ export class ByteScanner {
   async until(
     mark: Uint8Array,
   ): Promise<{ bytes: Uint8Array; found: boolean }> {
-    const endsIn: EndsIn = (chunk) =>
-      indexOf(chunk, mark, 0, chunk.length) !== -1;
     let searched = 0;
     for (;;) {
       const at = indexOf(
@@ -139,7 +126,7 @@ export class ByteScanner {
         return { bytes, found: true };
       }
       searched = this.#size();
-      if (!await this.#fill(endsIn)) {
+      if (!await this.#fill()) {
         return { bytes: this.#take(this.#size()), found: false };
       }
     }
@@ -148,7 +135,7 @@ export class ByteScanner {
   /** Consumes `count` bytes; fewer only if the stream ends. */
   async exactly(count: number): Promise<Uint8Array> {
     while (
-      this.#size() < count && await this.#fill((_, size) => size >= count)
+      this.#size() < count && await this.#fill()
     );
     return this.#take(Math.min(count, this.#size()));
   }
@@ -175,7 +162,7 @@ export class ByteScanner {
         }
         count++;
       }
-      if (!await this.#fill((chunk) => !chunk.every(goesOn))) {
+      if (!await this.#fill()) {
         return this.#take(count);
       }
     }
@@ -193,14 +180,14 @@ export class ByteScanner {
   }
 
   /** A caller that needs more has found no end in the buffered bytes. */
-  async #fill(endsIn?: EndsIn): Promise<boolean> {
+  async #fill(): Promise<boolean> {
     if (this.#isEnded) return false;
     while (this.#limit !== null && this.#size() > this.#limit.sizeBytes) {
       const next = await this.#limit.onExceeded(
         this.#buffer.subarray(this.#position, this.#end),
       );
       if (typeof next === "string") {
-        throw new TooLongError(next, () => this.#findEnd(endsIn));
+        throw new TooLongError(next);
       }
       this.#limit = next;
     }
@@ -215,16 +202,6 @@ export class ByteScanner {
     this.#end += chunk.length;
     this.#lineCount = null;
     return true;
-  }
-
-  async #findEnd(endsIn?: EndsIn): Promise<boolean> {
-    for (let sizeBytes = this.#size(); sizeBytes <= this.#limit!.searchBytes;) {
-      const chunk = await this.#read();
-      if (chunk === null) return true;
-      sizeBytes += chunk.length;
-      if (endsIn?.(chunk, sizeBytes)) return true;
-    }
-    return false;
   }
 
   // Doubling keeps the cost of a large piece in proportion to its size, but the old buffers add up.

@@ -1,0 +1,286 @@
+// A cell keeps its meaning in a load: nulls, empty texts, escapes, booleans, times and the types of columns.
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { withLoader } from "../../core/testing/fixtures/file_loader.ts";
+
+/** The input, the flags, and then the values that arrive, or the error with which nothing does. */
+type Case = readonly [
+  content: string,
+  flags: string,
+  expected: readonly string[] | RegExp,
+];
+
+type Load = Parameters<Parameters<typeof withLoader>[0]>[0]["load"];
+
+async function check(load: Load, cases: readonly Case[]): Promise<void> {
+  for (const [content, flags, expected] of cases) {
+    const { exitCode, records, stderr } = await load(content, flags, {
+      format: "%v",
+    });
+    const label = `${content.slice(0, 200)} ${flags}: ${
+      records.slice(-3)
+    } ${stderr}`;
+    const isError = expected instanceof RegExp;
+    deepEqual(
+      [exitCode > 0, records],
+      [isError, isError ? [] : expected],
+      label,
+    );
+    if (isError) match(stderr, expected);
+  }
+}
+
+const avro = (...fields: object[]): string =>
+  JSON.stringify({ type: "record", name: "R", fields });
+
+Deno.test("quotes mean text, unless the file quotes every cell", () =>
+  withLoader(({ load }) => {
+    const many = (text: string) => Array<string>(5000).fill(text);
+    return check(load, [
+      // psql
+      ['id,a,b\n1,"",\n', "-i csv", ['{"id":1,"a":"","b":null}']],
+      ['a,b\n"",""\n,\n', "-i csv", ['{"a":"","b":""}']],
+      // psql with FORCE_QUOTE *
+      ['id,a,b\n"1","",\n', "-i csv", ['{"id":1,"a":"","b":null}']],
+      // Python's QUOTE_ALL
+      ['"id","a"\n"1",""\n"",""\n', "-i csv", ['{"id":1,"a":null}']],
+      // pandas with QUOTE_NONNUMERIC
+      ['"n","zip","ok"\n1,"34","true"\n"","35",""\n', "-i csv", [
+        '{"n":1,"zip":"34","ok":"true"}',
+        '{"n":null,"zip":"35","ok":""}',
+      ]],
+      ['id,n\n1,"1,234.50"\n', "-i csv", ['{"id":1,"n":1234.50}']],
+      ['id,n\n1,"2"\n3,4\n', "-i csv", ['{"id":1,"n":2}', '{"id":3,"n":4}']],
+      [`"a","b"\n${many('"x",""\n').join("")}"y",\n`, "-i csv", [
+        ...many('{"a":"x","b":""}'),
+        '{"a":"y","b":null}',
+      ]],
+      ["id,code\n1,123e456\n", "-i csv", ['{"id":1,"code":"123e456"}']],
+    ]);
+  }));
+
+Deno.test("TSV is read as psql writes it, if it has psql's null", () =>
+  withLoader(({ load }) => {
+    const psql =
+      'id\tnote\n1\t\\N\n2\tC:\\\\dir\\nx\\t\n3\t\n4\t"a\n5\t\\\\N\n\\N\t"b"\n';
+    const plain = "id\tpath\n1\tC:\\temp\n";
+    const late = `id\tnote\n${"1\t\\N\n".repeat(5000)}2\tC:\\dir\n${
+      "3\tx\n".repeat(200)
+    }`;
+    return check(load, [
+      [psql, "-i tsv", [
+        '{"id":1,"note":null}',
+        '{"id":2,"note":"C:\\\\dir\\nx\\t"}',
+        '{"id":3,"note":""}',
+        '{"id":4,"note":"\\"a"}',
+        '{"id":5,"note":"\\\\N"}',
+        '{"id":null,"note":"\\"b\\""}',
+      ]],
+      ["1\t\\N\n", "-i tsv --columns id,note", ['{"id":1,"note":null}']],
+      [plain, "-i tsv", /line 2 has \\t, .*--escapes psql.*--escapes none/],
+      [plain, "-i tsv --escapes none", ['{"id":1,"path":"C:\\\\temp"}']],
+      [plain, "-i tsv --escapes psql", ['{"id":1,"path":"C:\\temp"}']],
+      ["id\tpath\n1\tC:\\temp\\docs\n", "-i tsv", [
+        '{"id":1,"path":"C:\\\\temp\\\\docs"}',
+      ]],
+      [late, "-i tsv", /line 2 has \\N, .*--escapes/],
+    ]);
+  }));
+
+Deno.test("a default fills only a missing column", () =>
+  withLoader(({ load, save }) => {
+    const flagsOf = (name: string, schema: string) =>
+      `-i csv --schema-id 1 --schema ${save(name, schema)}`;
+    const ofAvro = flagsOf(
+      "s.avsc",
+      avro(
+        { name: "id", type: "long" },
+        { name: "status", type: ["string", "null"], default: "active" },
+        { name: "credit", type: ["int", "null"], default: 100 },
+        { name: "amount", type: "double", default: 0 },
+        { name: "tier", type: "string", default: "basic" },
+      ),
+    );
+    const ofProto = flagsOf(
+      "s.proto",
+      'syntax = "proto3"; message R { int32 id = 1; int32 item_count = 2; optional int32 m = 3; }',
+    );
+    const ofJson = flagsOf(
+      "s.json",
+      '{"type":"object","properties":{"id":{"type":"integer"},"a":{"type":["string","null"]},"n":{"type":"integer","default":0}}}',
+    );
+    const rest = '"amount":0,"tier":"basic"}';
+    return check(load, [
+      ['id,status,credit\n1,,\n2,"",N/A\n', ofAvro, [
+        `{"id":1,"status":null,"credit":null,${rest}`,
+        `{"id":2,"status":"","credit":null,${rest}`,
+      ]],
+      ["id\n1\n", ofAvro, [`{"id":1,"status":"active","credit":100,${rest}`]],
+      [
+        "id,amount\n1,2\n2,N/A\n",
+        ofAvro,
+        /line 3: column amount: "N\/A" is null/,
+      ],
+      ["id,amount\n1,\n", ofAvro, /line 2: column amount: "" is null/],
+      ["id,tier\n1,\n", ofAvro, /line 2: column tier/],
+      ["id,m\n1,N/A\n", ofProto, ['{"id":1}']],
+      ["id,item_count\n1,N/A\n", ofProto, /column item_count/],
+      ["id,itemCount\n1,\n", ofProto, /column itemCount/],
+      ["id,a\n1,\n", ofJson, ['{"id":1,"a":null}']],
+      ["id,n\n1,\n", ofJson, /line 2: the value does not match/],
+    ]);
+  }));
+
+Deno.test("a schema takes the booleans and timestamps of psql, pandas and Spark", () =>
+  withLoader(async ({ load, save, kq }) => {
+    const csv =
+      "ok,at\nt,2027-01-05 11:00:00+01\nf,2027-01-05 10:00:00\nTrue,2027-01-05 15:30:00+05:30\n" +
+      "0,2027-01-05T10:00:00.000Z\n1,2027-01-05\n";
+    const schemas = {
+      "s.avsc": avro({ name: "ok", type: "boolean" }, {
+        name: "at",
+        type: { type: "long", logicalType: "timestamp-millis" },
+      }),
+      "s.proto":
+        'syntax = "proto3"; import "google/protobuf/timestamp.proto"; message R { optional bool ok = 1; google.protobuf.Timestamp at = 2; }',
+      "s.json":
+        '{"type":"object","properties":{"ok":{"type":"boolean"},"at":{"type":"string","format":"date-time"}}}',
+    };
+    const source = save("source.jsonl", '{"ok":true}');
+    const parquet = source.replace(".jsonl", ".parquet");
+    await kq([
+      "sql",
+      `select ok as \`ok\`, timestamp '2027-01-05T10:00:00' as \`at\` from '${source}'`,
+      ...["-o", "parquet", "--output-to", parquet],
+    ]);
+    const ten = Temporal.Instant.from("2027-01-05T10:00:00Z").epochMilliseconds;
+    for (const [name, text] of Object.entries(schemas)) {
+      const rowsOf = async (content: string | Uint8Array, format: string) => {
+        const { records, stderr } = await load(
+          content,
+          `-i ${format} --schema-id 1 --schema ${save(name, text)}`,
+          { format: "%v" },
+        );
+        match(stderr, /records? sent/);
+        return records.map((record) => JSON.parse(record)).map((
+          { ok, at },
+        ) => [ok, Temporal.Instant.from(at).epochMilliseconds - ten]);
+      };
+      deepEqual(await rowsOf(csv, "csv"), [[true, 0], [false, 0], [true, 0], [
+        false,
+        0,
+      ], [true, -36e6]]);
+      deepEqual(
+        await rowsOf('{"ok":true,"at":"2027-01-05T10:00:00.000"}', "jsonl"),
+        [[true, 0]],
+      );
+      deepEqual(await rowsOf(Deno.readFileSync(parquet), "parquet"), [[
+        true,
+        0,
+      ]]);
+    }
+    const { records } = await load(
+      "at\n3787005845000123\n3787005845000123456\n",
+      "-i csv --timestamp-field at",
+      {
+        format: "%d",
+      },
+    );
+    deepEqual(records, ["3787005845000", "3787005845000"]);
+  }));
+
+Deno.test("flags name and type the columns, and all files get the same types", () =>
+  withLoader(async ({ load, save, kq }) => {
+    const other = save("other.csv", "n,zip,m\n2,02134,\n"),
+      empty = save("empty.csv", "");
+    await check(load, [
+      ["zip,n,m\n94105,,3\n", `${empty} ${other} -i csv`, [
+        '{"zip":"94105","n":null,"m":3}',
+        '{"n":2,"zip":"02134","m":null}',
+      ]],
+      ["", `${empty} -i csv`, /is empty/],
+      ["zip\n1\n2\nSW1\n", "-i csv", /--column-type/],
+      [
+        "zip\n1\n2\nSW1\n",
+        "-i csv --column-type zip=text",
+        ["1", "2", "SW1"].map((zip) => `{"zip":"${zip}"}`),
+      ],
+      [
+        "n,ok\n007,t\n",
+        "-i csv --column-type n=number --column-type ok=boolean",
+        ['{"n":7,"ok":true}'],
+      ],
+      [
+        "n\n1\nx\n",
+        "-i csv --column-type n=number",
+        /line 3: column n: expected a number, got "x"/,
+      ],
+      ["zip\n1\n", "-i csv --column-type zpi=text", /no such column.*zip/],
+      ["ann;london\nbob;paris\n", "-i csv --columns name,city", [
+        '{"name":"ann","city":"london"}',
+        '{"name":"bob","city":"paris"}',
+      ]],
+      ["", "-i csv --columns a", []],
+      ["1,2,3\n", "-i csv --columns a,b", /line 1: 3 values for 2 columns/],
+      [
+        "Name,City\nann,london\n",
+        "-i csv --columns name,city",
+        /is a header; omit --columns/,
+      ],
+      [
+        "ann,ann@example.com\nbob,bob@example.com\n",
+        "-i csv",
+        /looks like a row.*--columns/,
+      ],
+      ["{}", "-i jsonl --columns a", /need -i csv/],
+    ]);
+    match(
+      (await load("ann,london\nbob,paris\n", "-i csv")).stderr,
+      /names the fields \(ann, london\).*--columns/,
+    );
+    const parts = [];
+    for (const zip of ["1", '"x"']) {
+      const source = save(`${zip.length}.jsonl`, `{"zip":${zip}}`);
+      parts.push(`${source}.parquet`);
+      await kq([
+        "sql",
+        `select * from '${source}'`,
+        "-o",
+        "parquet",
+        "--output-to",
+        parts.at(-1)!,
+      ]);
+    }
+    const mixed = await kq(["produce", "t", ...parts, "-i", "parquet"]);
+    match(
+      mixed.stderr,
+      /3.jsonl.parquet has \w+ where the files before it have \w+.*nothing was sent/,
+    );
+    equal(mixed.exitCode, 1);
+  }));
+
+Deno.test("a row may have 16 MiB", () =>
+  withLoader(async ({ kq, save }) => {
+    await kq(["config", "set", "topic", "t", "max.message.bytes=20000000"]);
+    for (
+      const [extraBytes, message] of [[0, /would send 2 records/], [
+        1,
+        /line 3: .*limit of 16 MiB/,
+      ]] as const
+    ) {
+      const path = save("in", `a\nx\n${"x".repeat(2 ** 24 + extraBytes)}\r\n`);
+      match(
+        (await kq([
+          "produce",
+          "t",
+          path,
+          "-i",
+          "csv",
+          "--column-type",
+          "a=text",
+          "--dry-run",
+        ])).stderr,
+        message,
+      );
+    }
+  }));
