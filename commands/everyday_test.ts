@@ -68,14 +68,14 @@ test("prompts and dry runs name the records and their readers", async (cluster) 
     .split("\n").sort();
   for (
     const [line, text] of [
-      ["apply /u.yaml --prune", "t (up to 9 records; read by g)"],
+      ["apply /u.yaml --prune", "t (9 records; read by g)"],
       [
         "backup restore --from /b -t t --overwrite",
-        "t (up to 9 records; read by g)",
+        "t (9 records; read by g)",
       ],
       ["backup prune --from /b --keep-last 1", `backup ${oldest}`],
-      ["topic delete t", "t (up to 9 records; read by g)"],
-      ["topic purge t:0,1 --before 2", "t (up to 4 records; read by g)"],
+      ["topic delete t", "t (9 records; read by g)"],
+      ["topic purge t:0,1 --before 2", "t (4 records; read by g)"],
       ["group delete g", "group g (offsets in t; lag 6)"],
     ]
   ) {

@@ -362,7 +362,7 @@ Deno.test("a terminal gets the question, and a dry run names the flag", () =>
         process: new FakeProcess({ stdin, stdinIsTerminal: true }),
       });
     const preview = await cluster.attempt(line);
-    match(preview.stderr, /skips 2 records that it has not read/);
+    match(preview.stderr, /skips 2 offsets that it has not read/);
     match(
       preview.stderr,
       /^note: this change needs --force: it may skip unread records$/m,

@@ -123,7 +123,7 @@ test("a purge and a reset leave out the records that arrive after their previews
   const purging = await previewOf(cluster, purge);
   deepEqual(purging.counts, { deletedRecords: 10, unreadRecords: 5 });
   deepEqual(purging.effects, [
-    "purge t (up to 10 records; read by g); g has not read 5 of them",
+    "purge t (10 records; read by g); g has not read 5 of them",
   ]);
   const resetting = await previewOf(cluster, reset);
   deepEqual(resetting.counts, { skippedOffsets: 5 });
@@ -190,4 +190,36 @@ test("a redrive sends the dead letters of its preview, once", async (cluster) =>
   await expectOutdated(cluster, line, preview);
   equal(await cluster.kq("consume back --until-end"), "x\n".repeat(5));
   deepEqual((await previewOf(cluster, line)).counts, { sentRecords: 7 });
+});
+
+test("a redrive with --again is recorded, so its preview is used once", async (cluster) => {
+  await cluster.kq("topic create back --replica-assignment 1");
+  const line = "queue redrive t --to back --any-record";
+  await cluster.kq(`${line} -n 4`);
+  for (let round = 0; round < 2; round++) {
+    const preview = await previewOf(cluster, `${line} --again`);
+    await cluster.kq(`${line} --again --expect ${preview.expect}`);
+    await expectOutdated(cluster, `${line} --again`, preview);
+  }
+  await cluster.kq(line);
+  equal(await cluster.kq("consume back --until-end"), "x\n".repeat(24));
+  const other = await previewOf(cluster, `${line} --progress-group own`);
+  match(other.warnings.join(), /own has recorded no earlier run on t/);
+  match(
+    (await cluster.attempt(`${line} --untracked`)).stderr,
+    /is not recorded/,
+  );
+});
+
+test("a count is exact if the records can be read, and otherwise counts offsets", async (cluster) => {
+  await cluster.kq("produce t --transactional-id a --commit-every 1", "x\nx\n");
+  const exact = await previewOf(cluster, "topic purge t --all");
+  deepEqual([exact.counts.deletedRecords, exact.inexact], [12, {}]);
+  match(exact.effects[0], /\(12 records;/);
+  await cluster.kq("topic create large --replica-assignment 1");
+  await write(cluster, "large", 300_000);
+  await cluster.kq("produce large", `${"x".repeat(500_000)}\n`.repeat(10));
+  const large = await previewOf(cluster, "topic purge large --all");
+  equal(large.inexact.deletedRecords, "offsets");
+  match(large.effects[0], /\(300010 offsets;/);
 });

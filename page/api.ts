@@ -141,7 +141,7 @@ function storedProof(): string | null {
 
 function endSession(detail: SessionEnd): void {
   localStorage.removeItem(TOKEN_KEY);
-  sessionStorage.removeItem(SESSION_KEY);
+  sessionStorage.clear();
   if (detail === "logout") {
     sessionCalls.abort();
     sessionCalls = new AbortController();

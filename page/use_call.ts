@@ -8,8 +8,8 @@ import { moment } from "./format.ts";
 
 export interface Output<T> {
   readonly rows: readonly T[];
-  /** The same rows as they were printed, with full precision. */
-  readonly lines: readonly string[];
+  /** The length of each row's line. */
+  readonly lengths: readonly number[];
   /** Standard error. */
   readonly notes: readonly string[];
   /** `null` while it runs for the first time. */
@@ -51,7 +51,7 @@ type Mode = "again" | "minutely" | "once" | "tail";
 
 export const NOTHING: Output<never> = {
   rows: [],
-  lines: [],
+  lengths: [],
   notes: [],
   exitCode: null,
 };
@@ -124,9 +124,12 @@ async function repeat<T>(
     output = await collect<T>(call, signal, () => {});
     clearTimeout(overdue);
     show(output);
-    // The first may have waited for a process to start; and health matters most
-    // when the cluster is slow.
-    const isUrgent = isFirst || call.command === "cluster health";
+    // The first may have waited for a process to start; health matters most when the
+    // cluster is slow; and a call that has waited for an offline broker is not expensive.
+    const isUrgent = isFirst || call.command === "cluster health" ||
+      output.rows.some((row) =>
+        (row as { isResponding?: boolean }).isResponding === false
+      );
     const restMs = isUrgent ? 0 : (performance.now() - startMs) * REST_FACTOR;
     await new Promise((done) =>
       setTimeout(done, Math.max(Math.min(restMs, REST_MAX_MS), everyMs))
@@ -210,7 +213,7 @@ async function collect<T>(
 ): Promise<Output<T>> {
   const earlier = tailOf ?? NOTHING;
   const rows: T[] = [...earlier.rows];
-  const lines = [...earlier.lines];
+  const lengths = [...earlier.lengths];
   let notes = [...earlier.notes];
   const startMs = Date.now();
   let heardMs: number | undefined;
@@ -219,12 +222,12 @@ async function collect<T>(
   let isStale = false, isLost = false;
   let exitCode: number | null = null;
   let end: Partial<Output<T>> = {};
-  let size = lines.reduce((total, line) => total + line.length, 0);
+  let size = lengths.reduce((total, length) => total + length, 0);
   let hasNews = false;
   const output = () => ({
     ...end,
     rows: [...rows],
-    lines: [...lines],
+    lengths: [...lengths],
     notes: [...notes],
     exitCode,
     asOfMs: tailOf ? heardMs ?? tailOf.asOfMs : startMs,
@@ -243,7 +246,7 @@ async function collect<T>(
   }, PAINT_MS);
   const add = (line: string) => {
     rows.push(JSON.parse(line));
-    lines.push(line);
+    lengths.push(line.length);
     firstRowMs ??= heardMs;
     lastRowMs = heardMs;
     // A record shows that the wait has ended.
@@ -253,7 +256,7 @@ async function collect<T>(
     size += line.length;
     while (tailOf && (rows.length > TAIL_ROWS || size > CHARACTERS_MAX)) {
       rows.shift();
-      size -= lines.shift()!.length;
+      size -= lengths.shift()!;
     }
     if (size > CHARACTERS_MAX) {
       throw new Error("Stopped at 50 MB: the command below gives all of it.");

@@ -19,6 +19,12 @@ interface ChangeState {
   readonly isRenewed: boolean;
 }
 
+interface LastUndo {
+  readonly steps: readonly Call[];
+  /** The change that the steps reverse. */
+  readonly of: Call;
+}
+
 export interface Change {
   readonly wanted: Call | null;
   readonly result: Called<unknown>;
@@ -27,7 +33,9 @@ export interface Change {
   readonly isRenewed: boolean;
   readonly isDone: boolean;
   /** The undo of the last change that was applied. It outlasts later previews. */
-  readonly undo: readonly Call[] | undefined;
+  readonly undo: LastUndo | undefined;
+  /** True if `result` is not that of the change which `undo` reverses. */
+  readonly isUndoEarlier: boolean;
   start(call: Call, asks: Asks, isRenewed?: boolean): void;
   /** @param expectsState False to apply the change in any state. */
   confirm(expectsState?: boolean): void;
@@ -51,7 +59,7 @@ const IDLE: ChangeState = {
 
 export function useChange(options: ChangeOptions = {}): Change {
   const [state, setState] = useState(IDLE);
-  const [undo, setUndo] = useState<readonly Call[] | undefined>(undefined);
+  const [undo, setUndo] = useState<LastUndo | undefined>(undefined);
   // Unlike the state, these are current before the page is drawn again.
   const isBusy = useRef(false);
   const latest = useRef(options);
@@ -75,7 +83,9 @@ export function useChange(options: ChangeOptions = {}): Change {
     const { onApplied, onOutdated } = latest.current;
     if (!output.isOutdated) {
       show(output);
-      if (output.undo || output.exitCode === 0) setUndo(output.undo);
+      if (output.undo || output.exitCode === 0) {
+        setUndo(output.undo && { steps: output.undo, of: wanted });
+      }
       onApplied?.(output, call);
     } else if (onOutdated) {
       setState(IDLE);
@@ -92,19 +102,20 @@ export function useChange(options: ChangeOptions = {}): Change {
   const isPreview = call?.flags?.["dry-run"] === true;
   return {
     wanted,
-    result: { ...output, undo, call, mode: "once", again() {}, stop() {} },
+    result: { ...output, call, mode: "once", again() {}, stop() {} },
     isPreview,
     isRunning: call !== null && output.exitCode === null,
     isRenewed,
     isDone: output.exitCode === 0 && !isPreview,
     undo,
+    isUndoEarlier: undo?.steps !== output.undo,
     start: (call, asks, isRenewed) =>
       once(() =>
         asks === "never" ? apply(call, call) : preview(call, asks, isRenewed)
       ),
     confirm: (expectsState = true) => {
       const { flags, ...rest } = confirmationOf(wanted!, output.preview!);
-      const expect = expectsState && flags?.expect;
+      const expect = expectsState ? flags?.expect : undefined;
       once(() => apply(wanted!, { ...rest, flags: { ...flags, expect } }));
     },
     clear: () => {

@@ -20,7 +20,11 @@ import {
   ruleText,
   WHO_ARGUMENT,
 } from "./_acl.ts";
-import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import {
+  errorField,
+  nameList,
+  reportItems,
+} from "../../core/tools/cli/item_errors.ts";
 import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
@@ -102,14 +106,26 @@ export default command({
       for (const filter of filters) {
         const entries = await admin.describeAcls(filter);
         if (entries.length === 0 && !flags["if-exists"]) {
+          const others = names.length === 0 ? [] : await admin.describeAcls({
+            ...filter,
+            operation: filterOf({}).operation,
+          });
           throw new ExitError(
             ExitCode.NOT_FOUND,
             `no ${flags.deny ? "deny" : "allow"} ACL of ${
               principalOf(who)
             } matches ${JSON.stringify(filter.resourceNameFilter)}` +
               `${
-                names.length > 1 ? " for one of the operations" : ""
-              }, so nothing was removed (kq acl list shows all that apply)`,
+                names.length > 1
+                  ? " for one of the operations"
+                  : names.length === 1
+                  ? ` for the operation ${names[0]}`
+                  : ""
+              }, so nothing was removed (${
+                others.length > 0
+                  ? `there is: ${nameList(others.map(ruleText))}`
+                  : "kq acl list shows all that apply"
+              })`,
           );
         }
         matches.push(entries);

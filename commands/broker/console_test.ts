@@ -149,6 +149,57 @@ Deno.test("the console of a broker with TLS, authentication and ACLs", async ({ 
       /"lag":2,"lagSeconds":null.*\n0$/,
     );
   });
+  await step("makes no events of what a page may not see", async () => {
+    for (
+      const command of [
+        "cluster health",
+        "broker list",
+        "broker history",
+        "group list",
+      ]
+    ) {
+      await printed(ALICE, { command });
+    }
+    const events = await printed(ADMIN, {
+      command: "cluster events",
+      flags: { kind: "access-denied" },
+    });
+    doesNotMatch(events, /"kq-console".*allow Describe/);
+    await printed({ ...ALICE, "x-kq": "1" }, {
+      command: "topic create",
+      args: ["own"],
+    });
+    match(
+      await printed(ADMIN, {
+        command: "cluster events",
+        flags: { kind: "access-denied" },
+      }),
+      /allow Create/,
+    );
+  });
+  await step("applies one of two confirmations of a preview", async () => {
+    const changing = { ...ADMIN, "x-kq": "1" };
+    for (const offset of ["1", "0", "1", "0"]) {
+      const reset = {
+        command: "offset reset",
+        args: ["g"],
+        flags: { topic: "salaries", "to-offset": offset },
+      };
+      const { body } = await ask("POST /api/run", ADMIN, reset);
+      const { expect } = JSON.parse(body.trim().split("\n").at(-1)!).preview;
+      const call = {
+        ...reset,
+        flags: { ...reset.flags, execute: true, expect },
+      };
+      const results = await Promise.all(
+        [call, call].map((each) => ask("POST /api/run", changing, each)),
+      );
+      deepEqual(
+        results.map(({ body }) => body.includes('"isOutdated":true')).sort(),
+        [false, true],
+      );
+    }
+  });
   await step("keeps a session until one logs out", async () => {
     const session = JSON.parse((await ask("POST /api/session", ALICE)).body);
     match((await ask("GET /api/session", session)).body, /"user":"alice"/);

@@ -77,6 +77,6 @@ Deno.test("health lists a stuck group, and a queue without workers has a diagnos
     );
     equal(
       diagnosis.summary,
-      "The group has no members, and 7 records to read.",
+      "The group has no members, and a lag of 7 offsets.",
     );
   }));

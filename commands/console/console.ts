@@ -24,6 +24,7 @@ import { builtPage } from "../../core/platform/host/deno/page.ts";
 import { startHttpServer } from "../../core/platform/http/http_server.ts";
 import { serve } from "../../core/tools/servers/run_server.ts";
 import { encodeHex } from "../../core/platform/base/bytes.ts";
+import { CONSOLE_CLIENT_ID } from "../../core/platform/base/command_call.ts";
 import { Secret } from "../../core/platform/config/secret.ts";
 
 export default command({
@@ -69,6 +70,7 @@ export default command({
     for (const key of [...APPLICATION_IDS, "auto.offset.reset"]) {
       config.delete(key);
     }
+    if (!config.has("client.id")) config.set("client.id", CONSOLE_CLIENT_ID);
     // Reports a wrong address or password here rather than in the browser.
     await withAdmin(context, flags, (admin) => admin.describeCluster());
     const token = encodeHex(host.randomBytes(32));

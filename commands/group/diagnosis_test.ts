@@ -360,7 +360,7 @@ scene("a user sees only the topics that they may describe", async (scene) => {
   await cluster.kq("acl add tenant describe --group healthy");
   await cluster.kq("acl add tenant describe --topic open");
   const line = "group describe healthy --history -o json";
-  match(await cluster.kq(line), /waiting in secret:0/);
+  match(await cluster.kq(line), /offsets? in secret:0/);
   const { stdout } = await cluster.attempt(line, { user: "tenant" });
   doesNotMatch(stdout, /secret/);
   const [{ diagnosis, history }]: Described[] = JSON.parse(stdout);
@@ -485,7 +485,7 @@ scene(
     await cluster.kq("offset seek unobserved t 3 --execute");
     match(
       (await describe("unobserved")).diagnosis.summary,
-      /152 records to read. The lag may include records of aborted/,
+      /a lag of 152 offsets. The lag may include records of aborted/,
     );
 
     await transact(1, true);

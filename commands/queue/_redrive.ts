@@ -5,6 +5,7 @@ import {
   type DeadLetterSource,
   deadLetterSource,
   headerText,
+  REDRIVE_GROUP,
   RedriveProgress,
 } from "../../core/tools/queues/dead_letters.ts";
 import { librarySource } from "../../core/tools/queues/library_dead_letters.ts";
@@ -62,6 +63,8 @@ interface RedriveOptions extends NamedSources {
   readonly sendsAnyRecord: boolean;
   readonly countMax: number;
   readonly isTracked: boolean;
+  /** Whether the dead letters that the progress has are sent too. */
+  readonly sendsAgain: boolean;
   readonly yes: boolean;
   /** The consumer group that records the progress. */
   readonly progressGroup: string;
@@ -121,7 +124,8 @@ export class Redrive {
       );
     }
     const bounds = await boundsOf(admin, partitions);
-    const { lock, lockWaitMs, progressGroup, producer } = this.#options;
+    const { lock, lockWaitMs, progressGroup, producer, sendsAgain } =
+      this.#options;
     const { preview } = this.#context;
     const latest = partitions.map((place) =>
       bounds.get(partitionKey(place))!.end ?? -1
@@ -131,7 +135,8 @@ export class Redrive {
     // A join takes seconds, which a run without work can save.
     const hasWork = partitions.some((place, index) => {
       const start = bounds.get(partitionKey(place))!.start ?? 0;
-      return Math.max(stored[index].offset, start) < ends[index];
+      return Math.max(sendsAgain ? 0 : stored[index].offset, start) <
+        ends[index];
     });
     if (lock !== null && hasWork) {
       await lock.acquire(lockWaitMs).catch((error) => {
@@ -148,6 +153,17 @@ export class Redrive {
         this.#options.request,
       ],
     }, producer === null);
+    const isUnused = stored.every(({ offset, metadata }) =>
+      offset === 0 && metadata === ""
+    );
+    if (
+      this.#options.isTracked && hasWork && isUnused && !sendsAgain &&
+      progressGroup !== REDRIVE_GROUP
+    ) {
+      this.#context.note(
+        `warning: group ${progressGroup} has recorded no earlier run on ${spec.topic}, so dead letters that were sent with another progress group are sent again`,
+      );
+    }
     for (const [index, place] of partitions.entries()) {
       const { start, end, error } = bounds.get(partitionKey(place))!;
       await this.#redrivePartition(
@@ -202,7 +218,7 @@ export class Redrive {
     progress: RedriveProgress,
   ): Promise<void> {
     if (start === null || end === null) throw error;
-    const { consumer, offset } = this.#options;
+    const { consumer, offset, sendsAgain } = this.#options;
     const missing = new ExitError(
       ExitCode.NOT_FOUND,
       `${place.topic}:${place.partition} has no record at offset ${offset}`,
@@ -211,7 +227,8 @@ export class Redrive {
       throw missing;
     }
     progress.add(0, start);
-    let next = offset ?? progress.offset;
+    if (sendsAgain) progress.countRepeat();
+    let next = offset ?? (sendsAgain ? start : progress.offset);
     this.hasSkipped ||= offset === undefined && next > start;
     if (next >= end) return;
     // What will be stored if all sends succeed: nothing is sent that could not be stored.
@@ -233,7 +250,7 @@ export class Redrive {
         if (this.#isDone) break;
         const after = next;
         next = letter.offset + 1;
-        const wasSent = progress.has(letter.offset);
+        const wasSent = !sendsAgain && progress.has(letter.offset);
         this.hasSkipped ||= wasSent;
         const found = wasSent ? null : await this.#choose(letter);
         if (found === null) continue;
@@ -340,7 +357,7 @@ export class Redrive {
     const topics = chosen.map(({ source }) => target ?? source!.topic);
     if (producer === null) await requireOnTopics(this.#admin, "Write", topics);
     await this.#checks.checkTargets(topics, isTracked);
-    if (isTracked) {
+    if (isTracked && !this.#options.sendsAgain) {
       await this.#checks.checkAge(
         chosen.map(({ letter }) => letter),
         progressGroup,

@@ -50,7 +50,7 @@ export class RedriveChecks {
       this.#context.note(
         `warning: topic ${name} does not exist; ${
           isTracked
-            ? "if the brokers auto-create it, its dead letters count as sent, and only --untracked sends them to another topic"
+            ? "if the brokers auto-create it, its dead letters count as sent, and only --again sends them to another topic"
             : "the brokers may auto-create it"
         }`,
       );

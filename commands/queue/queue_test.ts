@@ -143,7 +143,7 @@ scenario(
       ["app-dlt:0:1"],
     );
     const again = await scene.attempt("queue redrive app-dlt --to other");
-    match(again.stderr, /an earlier run has sent were skipped; --untracked/);
+    match(again.stderr, /an earlier run has sent were skipped; --again/);
     const missing = "queue redrive app-dlt --offset 2 --to other";
     equal((await scene.attempt(missing)).exitCode, 4);
     equal(

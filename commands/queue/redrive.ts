@@ -41,6 +41,7 @@ const SELECTING_FLAGS = [
   "to",
   "any-record",
   "source",
+  "again",
 ] as const;
 
 export default command({
@@ -133,6 +134,10 @@ export default command({
       doc:
         "The consumer group that records the progress; needs Read on it (default kq-redrive)",
     },
+    again: {
+      kind: "switch",
+      doc: "Include dead letters that were already sent, and record this run",
+    },
     untracked: {
       kind: "switch",
       doc:
@@ -165,7 +170,12 @@ export default command({
       throw new UsageError("--any-record needs --to");
     }
     if (flags.untracked) {
-      warnIgnored(context, flags, ["progress-group"], "with --untracked");
+      warnIgnored(
+        context,
+        flags,
+        ["progress-group", "again"],
+        "with --untracked",
+      );
     }
     const config = await clientConfig(context, flags);
     config.delete("group.id");
@@ -208,6 +218,7 @@ export default command({
       sendsAnyRecord: flags["any-record"] || flags.offset !== undefined,
       countMax: flags["max-messages"] ?? Infinity,
       isTracked: !flags.untracked,
+      sendsAgain: flags.again,
       yes: flags.yes,
     });
     try {
@@ -244,9 +255,14 @@ export default command({
       ? `${counted(count, "record")} to ${flags.to}`
       : `${counted(count, "dead letter")} back`;
     context.note(`${producer === null ? "would send" : "sent"} ${noun}`);
+    if (count > 0 && flags.untracked && flags.offset === undefined) {
+      context.note(
+        "note: this run is not recorded, so a later run may send the same dead letters; --again records it",
+      );
+    }
     if (count === 0 && redrive.hasSkipped) {
       context.note(
-        "note: dead letters that an earlier run has sent were skipped; --untracked sends them again",
+        "note: dead letters that an earlier run has sent were skipped; --again sends them again",
       );
     }
     if (count === 0 && redrive.hasOtherGroups) {

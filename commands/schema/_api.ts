@@ -130,18 +130,7 @@ export async function withApi<T>(
   });
 }
 
-/** Posts a schema file to a path of the API. */
-export async function postSchemaFile<T>(
-  context: CommandContext,
-  flags: FlagValues<typeof schemaFileSyntax.flags>,
-  target: string,
-  file: string,
-): Promise<T> {
-  const body = await schemaOfFile(context, file, flags);
-  return await callApi<T>(context, flags, `POST ${target}`, body);
-}
-
-async function schemaOfFile(
+export async function schemaOfFile(
   context: CommandContext,
   path: string,
   { type, reference: references }: FlagValues<typeof schemaFileSyntax.flags>,

@@ -3,11 +3,13 @@
 import { command } from "../../core/tools/cli/command.ts";
 import {
   checkSchemaFile,
-  postSchemaFile,
   printResult,
   schemaFileSyntax,
+  schemaOfFile,
   subjectPath,
+  withApi,
 } from "./_api.ts";
+import { RegistryError } from "../../core/processing/schemas/registry/registry_rules.ts";
 import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
 
 export default command({
@@ -25,13 +27,26 @@ export default command({
     if (flags["dry-run"]) {
       return await checkSchemaFile(context, flags, subject, path);
     }
-    const target = `${subjectPath(subject)}/versions`;
-    const { id } = await postSchemaFile<{ id: number }>(
-      context,
-      flags,
-      target,
-      path,
-    );
-    await printResult(context, flags.output, [String(id)], { id, subject });
+    const body = await schemaOfFile(context, path, flags);
+    const request = `POST ${subjectPath(subject)}`;
+    const { id, isNew } = await withApi(context, flags, async (call) => {
+      // The registration reports what is wrong with the schema.
+      const known = await call<{ id: number; version: number }>(request, body)
+        .catch((error) => {
+          if (error instanceof RegistryError) return null;
+          throw error;
+        });
+      const { id } = await call<{ id: number }>(`${request}/versions`, body);
+      if (id !== known?.id) return { id, isNew: true };
+      context.note(
+        `note: this schema is already registered, as version ${known.version} of ${subject}; no version was added`,
+      );
+      return { id, isNew: false };
+    });
+    await printResult(context, flags.output, [String(id)], {
+      id,
+      subject,
+      isNew,
+    });
   },
 });

@@ -349,7 +349,9 @@ function noteMoment(
     );
   }
   context.note(
-    `records before ${moment} will be deleted, except any that follow a newer record`,
+    context.preview?.isPinned
+      ? "the purge ends at the offsets that its preview has found"
+      : `records before ${moment} will be deleted, except any that follow a newer record`,
   );
 }
 

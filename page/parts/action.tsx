@@ -8,6 +8,7 @@ import { type Asks, useChange } from "../use_change.ts";
 import { useVisit } from "../visit.ts";
 import { type Parent, Warning } from "./basics.tsx";
 import { Card } from "./card.tsx";
+import { CommandLine } from "./command_line.tsx";
 import { Button, Form } from "./form.tsx";
 import { Outcome, type OutcomeProps } from "./outcome.tsx";
 import { Undo } from "./undo.tsx";
@@ -43,10 +44,23 @@ export function ChangeCard(
         <>
           <Outcome {...outcome} />
           {children}
+          {change.undo && change.isUndoEarlier && (
+            <>
+              <CommandLine label="Earlier change" call={change.undo.of} />
+              {change.undo.steps.map((call, index) => (
+                <CommandLine
+                  key={index}
+                  label="To undo the earlier change"
+                  call={call}
+                />
+              ))}
+            </>
+          )}
           {canUndo && change.undo && (
             <Undo
               key={undoKey}
-              steps={change.undo}
+              steps={change.undo.steps}
+              button={change.isUndoEarlier ? "Undo the earlier change" : "Undo"}
               show={showUndo ?? show}
               onChanged={onChanged}
             />
@@ -103,6 +117,7 @@ export function Action(
   const submit = async (): Promise<void> => {
     if (call === null || isChecking.current) return;
     isChecking.current = true;
+    setObstacle(null);
     const found = await check?.() ?? null;
     isChecking.current = false;
     setObstacle(found);

@@ -29,6 +29,7 @@ const FIELD_WORDS = [
   ["--where:", "Condition:"],
   ["at --max-messages", "at “Find at most”"],
   ["at --max-scanned", "at “Look through”"],
+  ["the time in UTC is now", "it is now"],
 ];
 
 const NOTES_MAX = 5;

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import type {
+  Inexactness,
   Preview,
   PreviewCount,
 } from "../../core/platform/base/preview.ts";
@@ -28,11 +29,18 @@ export interface OutcomeProps {
 
 const COUNT_NAMES: Readonly<Record<PreviewCount, string>> = {
   deletedRecords: "Records to delete",
+  deferredRecords: "Records to delete later",
   unreadRecords: "Of those, unread",
   skippedOffsets: "Offsets to skip",
   repeatedOffsets: "Offsets to read again",
   sentRecords: "Records to send",
   unsentRecords: "Cannot be sent",
+};
+
+const QUALIFIERS: Readonly<Record<Inexactness, string>> = {
+  estimate: "about ",
+  upperBound: "at most ",
+  offsets: "",
 };
 
 /** The notes that `Preview` holds. */
@@ -91,11 +99,25 @@ export function Outdated() {
   );
 }
 
+/** A figure without a qualifier is exact, in the unit that its title names. */
+function tilesOf({ counts, inexact }: Preview): [string, string][] {
+  return Object.entries(counts).map(([key, total]) => {
+    const name = key as PreviewCount;
+    const deferred = name === "deletedRecords" && counts.deferredRecords || 0;
+    const title = COUNT_NAMES[name] + (deferred > 0 ? " now" : "");
+    const inexactness = inexact[name];
+    return [
+      inexactness === "offsets" ? title.replace("Records", "Offsets") : title,
+      total === null
+        ? "unknown"
+        : (inexactness ? QUALIFIERS[inexactness] : "") +
+          count(total - deferred),
+    ];
+  });
+}
+
 function Cost({ of, controls }: { of: Preview; controls?: Controls }) {
-  const counts = Object.entries(of.counts).map(([name, value]) => [
-    COUNT_NAMES[name as PreviewCount],
-    value === null ? "unknown" : count(value),
-  ]);
+  const counts = tilesOf(of);
   const warnings = [
     ...of.warnings.map((text) => forPage(text, controls)),
     ...of.harms.map((harm) => `This change may ${harm}.`),

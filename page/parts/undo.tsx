@@ -11,10 +11,11 @@ export const LIVE_LABEL = "Make its members join again";
 
 interface UndoProps extends Pick<OutcomeProps, "show"> {
   readonly steps: readonly Call[];
+  readonly button: string;
   readonly onChanged?: () => void;
 }
 
-export function Undo({ steps, show, onChanged }: UndoProps) {
+export function Undo({ steps, button, show, onChanged }: UndoProps) {
   const [index, setIndex] = useState(0);
   const [live, setLive] = useState<string | null>(null);
   const change = useChange({
@@ -56,7 +57,7 @@ export function Undo({ steps, show, onChanged }: UndoProps) {
           {live !== null && (
             <Check label={LIVE_LABEL} value={live} set={setLive} />
           )}
-          <Button disabled={change.isRunning} onPress={start}>Undo</Button>
+          <Button disabled={change.isRunning} onPress={start}>{button}</Button>
         </p>
       )}
     </div>

@@ -175,13 +175,21 @@ export function Brokers({ params: { name } }: { params: Params }) {
 }
 
 /** Since when a broker is offline, why, and what to do. */
-function Offline({ of: { id, state } }: { of: BrokerRow }) {
+function Offline({ of: { id, state, address } }: { of: BrokerRow }) {
   const events = useCall<EventRecord>({
     command: "cluster events",
-    flags: { kind: "broker-stopped,broker-unreachable" },
+    flags: {
+      kind: "broker-started,broker-reachable,broker-stopped,broker-unreachable",
+    },
   });
-  const last = events.rows.filter(({ broker }) => broker === id)
+  // A broker that is still registered has not left the cluster in this outage.
+  const kinds = [
+    "broker-unreachable",
+    ...address === null ? ["broker-stopped"] : [],
+  ];
+  const latest = events.rows.filter(({ broker }) => broker === id)
     .toSorted((a, b) => a.lastTime.localeCompare(b.lastTime)).at(-1);
+  const last = latest && kinds.includes(latest.kind) ? latest : undefined;
   return (
     // The command fails for the events of this very broker.
     <Card
@@ -195,7 +203,7 @@ function Offline({ of: { id, state } }: { of: BrokerRow }) {
                 visible(last.cause)
               }.`
               : events.exitCode !== null &&
-                "No broker that responds has reported when or why it stopped."}
+                "When and why it stopped is unknown: no broker that responds has reported this outage."}
           </strong>{" "}
           {state === "gone"
             ? "It holds no replicas."

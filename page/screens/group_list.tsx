@@ -51,7 +51,7 @@ export const GROUP_COLUMNS: Column<GroupRow>[] = [
   ]),
   figure("Members", (row) => row.memberCount),
   {
-    ...figure("Lag in records", (row: GroupRow) => row.lag),
+    ...figure("Lag in offsets", (row: GroupRow) => row.lag),
     cell: (row) =>
       row.isComplete ? count(row.lag) : <Badge tone="warn">unknown</Badge>,
   },

@@ -42,7 +42,12 @@ export function DiagnosisBadge({ of }: { of: Diagnosis }) {
 export function DiagnosisText({ of }: { of: Diagnosis }) {
   return (
     <p class="diagnosis">
-      <strong>{visible(of.summary)}</strong> {visible(of.nextStep ?? "")}
+      <strong>{visible(of.summary)}</strong> {visible(
+        of.nextStep?.replace(
+          "kq offset seek",
+          "“past one record” under Reset offsets",
+        ) ?? "",
+      )}
     </p>
   );
 }
@@ -63,7 +68,7 @@ export function LagChart({ group }: { group: string }) {
       {history?.length
         ? (
           <Chart
-            names={["Lag in records"]}
+            names={["Lag in offsets"]}
             data={data}
             marks={[]}
             spanSeconds={DAY_SECONDS}

@@ -51,14 +51,14 @@ export function QueueTiles({ of }: { of: QueueCounts }) {
 const CONTROLS = {
   to: "To topic",
   "progress-group": "Progress group",
-  untracked: "Also those already sent",
+  again: "Also those already sent",
 };
 
 export function DeadLetters({ group }: { group: string }) {
-  const [{ to, progress, untracked }, bind] = useFields({
+  const [{ to, progress, again }, bind] = useFields({
     to: "",
     progress: "",
-    untracked: "",
+    again: "",
   });
   const configs = useCall<{ name: string; value: string | null }>({
     command: "config get",
@@ -88,7 +88,8 @@ export function DeadLetters({ group }: { group: string }) {
         flags: {
           group,
           to,
-          ...untracked ? { untracked: true } : { "progress-group": progress },
+          "progress-group": progress,
+          again: again !== "",
         },
       }}
       controls={CONTROLS}
@@ -104,14 +105,12 @@ export function DeadLetters({ group }: { group: string }) {
       done={(_, { rows }) => `Sent ${counted(rows.length, "record")}.`}
     >
       <Field label={CONTROLS.to} placeholder="their source" {...bind("to")} />
-      {!untracked && (
-        <Field
-          label={CONTROLS["progress-group"]}
-          placeholder={REDRIVE_GROUP}
-          {...bind("progress")}
-        />
-      )}
-      <Check label={CONTROLS.untracked} {...bind("untracked")} />
+      <Field
+        label={CONTROLS["progress-group"]}
+        placeholder={REDRIVE_GROUP}
+        {...bind("progress")}
+      />
+      <Check label={CONTROLS.again} {...bind("again")} />
     </Action>
   );
 }

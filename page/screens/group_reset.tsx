@@ -30,6 +30,8 @@ interface Change {
   readonly difference: number | null;
   readonly changed: boolean;
   readonly error?: string;
+  /** Set if the other skipped offsets are known to be markers and gaps. */
+  readonly skipsOneRecord?: boolean;
 }
 
 interface ResetProps {
@@ -48,8 +50,8 @@ const TARGETS: Readonly<
   "to-datetime": { name: "to a time", asks: "Time", example: TIME_EXAMPLE },
   "to-offset": { name: "to an offset", asks: "Offset", example: "1200" },
   "shift-by": {
-    name: "by some records",
-    asks: "Records",
+    name: "by some offsets",
+    asks: "Offsets",
     example: "-100",
   },
   skip: { name: "past one record" },
@@ -69,12 +71,14 @@ const COLUMNS: Column<Change>[] = [
   column(
     "Effect",
     (row) => row.difference,
-    ({ difference }) =>
+    ({ difference, skipsOneRecord }) =>
       !difference
         ? "–"
         : difference < 0
-        ? `reads ${counted(-difference, "record")} again`
-        : `skips ${counted(difference, "record")}`,
+        ? `reads ${counted(-difference, "offset")} again`
+        : skipsOneRecord
+        ? "skips 1 record"
+        : `skips ${counted(difference, "offset")}`,
   ),
   column(
     "State",
@@ -136,7 +140,13 @@ export function Reset({ group, topics, isShare, onChanged }: ResetProps) {
   }, [next.record]);
   const preview = (): void =>
     isSkip ? findNext(false) : change.start(
-      callOf({ [target]: asks ? withZone(value) : true }),
+      callOf({
+        [target]: target === "to-datetime"
+          ? withZone(value)
+          : asks
+          ? value
+          : true,
+      }),
       "always",
     );
   const form = (
@@ -189,10 +199,9 @@ export function Reset({ group, topics, isShare, onChanged }: ResetProps) {
   const showSkip = (rows: readonly unknown[]) => (
     <>
       {next.record && <OneRecord of={next.record} />}
-      {/* Markers and gaps are no records. */}
-      {show((rows as Change[]).map((row) =>
-        row.difference! > 0 ? { ...row, difference: 1 } : row
-      ))}
+      {show(
+        (rows as Change[]).map((row) => ({ ...row, skipsOneRecord: true })),
+      )}
     </>
   );
   return (

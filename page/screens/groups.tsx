@@ -1,6 +1,7 @@
 // All groups; and one group with its offsets, its members, and an offset reset form.
 
 import { useRef } from "preact/hooks";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { count, digits, duration, visible } from "../format.ts";
 import { Heading, Named, Tiles } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";
@@ -85,7 +86,7 @@ const OFFSET_COLUMNS: Column<Offset>[] = [
     cell: linkToUnread,
   },
   figure("End offset", (row) => row.end, digits),
-  figure("Lag in records", (row) => row.lag),
+  figure("Lag in offsets", (row) => row.lag),
   figure("Lag in time", (row) => row.lagSeconds, duration),
 ];
 
@@ -135,7 +136,7 @@ function Group({ name }: { name: string }) {
   const group = described.rows.find(({ error }) => error === undefined);
   // The cards that change the group outlast an outage, with their results and undo commands.
   const last = useRef(group);
-  if (!described.isLost) last.current = group;
+  if (group || described.exitCode === ExitCode.NOT_FOUND) last.current = group;
   const known = last.current;
   const isShare = known?.type === "share";
   const isStreams = group?.type === "streams";
@@ -151,7 +152,7 @@ function Group({ name }: { name: string }) {
             {group.diagnosis && <DiagnosisText of={group.diagnosis} />}
             <Tiles
               of={{
-                "Lag in records": group.isComplete
+                "Lag in offsets": group.isComplete
                   ? count(group.lag)
                   : "unknown",
                 "Lag in time": duration(group.lagSeconds),

@@ -1,4 +1,5 @@
-// Saves all matches of a search to a file, also those of its other pages.
+// Saves all matches of a search to a file, also those of its other pages. It reads them again,
+// because a listed record may have been erased since.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Call } from "../../core/platform/base/command_call.ts";
@@ -13,10 +14,15 @@ import {
 } from "./message_search.tsx";
 import { encodeFlagOf, type Side } from "./topic_schemas.ts";
 
+interface Place {
+  readonly partition: number;
+  readonly offset: number;
+}
+
 interface ExportProps {
   readonly search: Search;
-  /** The listed records, as `kq consume` printed them. */
-  readonly lines: readonly string[];
+  /** In the order in which they were read. */
+  readonly listed: readonly Place[];
   /** Whether the search has no other matches. */
   readonly isWhole: boolean;
   /** The sides that have a schema. */
@@ -28,20 +34,26 @@ interface ExportProps {
 /** A browser may keep blobs on disk, so the lines go there in parts of this size. */
 const PART_CHARACTERS = 1e6;
 
-export function Export({ search, lines, isWhole, sides, onNote }: ExportProps) {
+export function Export(
+  { search, listed, isWhole, sides, onNote }: ExportProps,
+) {
   const [isRunning, setIsRunning] = useState(false);
   const running = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => running.current?.abort(), []);
   const isLive = startOf(search) === "live";
   const start = async (of: Search) => {
     const name = `${search.topic}.ndjson`;
-    if (of === search && (isWhole || isLive)) {
-      return save(name, [blobOf(lines)]);
-    }
+    // The same call would find newer records by now.
+    const only = isLive || isWhole && startOf(search) === "end" ? listed : null;
     const { signal } = running.current = new AbortController();
     setIsRunning(true);
     try {
-      const { parts, count } = await readAll(wholeCall(of), signal, onNote);
+      const { parts, count } = await readAll(
+        wholeCall(of, only),
+        only,
+        signal,
+        onNote,
+      );
       save(name, parts);
       onNote(`Exported ${counted(count, "record")}.`);
     } catch (error) {
@@ -60,16 +72,14 @@ export function Export({ search, lines, isWhole, sides, onNote }: ExportProps) {
   const button = (name: string, title: string, of: Search) => (
     <button
       type="button"
-      disabled={lines.length === 0 && (isWhole || isLive)}
+      disabled={listed.length === 0 && (isWhole || isLive)}
       title={title}
       onClick={() => start(of)}
     >
       {name}
     </button>
   );
-  const stored = !isDecoding(search)
-    ? search
-    : !isLive && withoutDecoding(search);
+  const stored = !isDecoding(search) ? search : withoutDecoding(search);
   return (
     <>
       {stored &&
@@ -93,23 +103,44 @@ function withoutDecoding(search: Search): Search | false {
     { ...search, decode: "", keyType: "", valueType: "" };
 }
 
-function wholeCall(search: Search): Call {
-  return callOf({ ...search, limit: "", scan: "", resume: "" })!;
+/** @param only Limits the read to the partitions of these records, from the first of each. */
+function wholeCall(search: Search, only: readonly Place[] | null): Call {
+  const whole = { ...search, limit: "", scan: "", resume: "" };
+  if (only === null) return callOf(whole)!;
+  const firsts = [...Map.groupBy(only, ({ partition }) => partition).values()]
+    .map(([first]) => first);
+  return callOf({
+    ...whole,
+    from: "beginning",
+    partition: firsts.map(({ partition }) => partition).join(),
+    resume: `${search.topic.trim()}:${firsts.map(keyOf)}`,
+  })!;
 }
 
-/** @throws {Error} Unless the command has read everything. */
+function keyOf({ partition, offset }: Place): string {
+  return `${partition}:${offset}`;
+}
+
+/**
+ * @param only Leaves out all other records.
+ * @throws {Error} Unless the command has read everything.
+ */
 async function readAll(
   call: Call,
+  only: readonly Place[] | null,
   signal: AbortSignal,
   onNote: (note: string) => void,
 ): Promise<{ parts: Blob[]; count: number }> {
   const parts: Blob[] = [], lines: string[] = [];
   let count = 0, size = 0, lastNote = "";
+  const wanted = only && new Set(only.map(keyOf));
   const showProgress = () => onNote(`Exporting: ${counted(count, "record")}…`);
   for await (const event of run(call, signal, showProgress)) {
     if ("out" in event) {
+      if (wanted && !wanted.has(keyOf(JSON.parse(event.out)))) continue;
       count++;
       lines.push(event.out);
+      if (count === wanted?.size) break;
       size += event.out.length;
       if (size < PART_CHARACTERS) continue;
       parts.push(blobOf(lines.splice(0)));

@@ -34,8 +34,8 @@ export const FULL_NOTE = /^Stopped at 50 MB/;
 /** How many of the newest records are shown at first. */
 export const NEWEST_ROWS = 1000;
 
-/** The link to the previous page, by the link to a page. `--resume` only leads forward. */
-const previousPages = new Map<string, string>();
+/** Before a page's link, the key of the previous page's link in the tab's storage. `--resume` only leads forward. */
+const PREVIOUS_KEY = "kq-previous-page ";
 
 /** Whether the list lacks the end of the command's output. */
 export function isCutShort({ isStopped, notes }: Output<unknown>): boolean {
@@ -68,11 +68,8 @@ export function coverageOf(
   hasNext: boolean,
 ): string | null {
   if (startOf(search) === "end") return coverageOfNewest(search, rows);
-  const page = search.resume ? "next" : "earliest";
   if (hasNext) {
-    return `These are the ${page} matches of ${
-      search.partition ? `partition ${search.partition}` : "all partitions"
-    }. “Newer records” continues the search.`;
+    return "“Newer records” continues the search. Each partition is read in the order of its offsets, so a later page can have earlier times.";
   }
   return search.resume ? "This is the last page of the search." : null;
 }
@@ -109,7 +106,7 @@ export function Pages(props: PagesProps) {
 function SearchPages({ params, next }: PagesProps) {
   const page = (resume?: string) => link("messages", { ...params, resume });
   const current = page(params.resume);
-  const previous = previousPages.get(current);
+  const previous = sessionStorage.getItem(PREVIOUS_KEY + current);
   if (!params.resume && !next) return null;
   return (
     <Form onSubmit={() => {}}>
@@ -119,7 +116,8 @@ function SearchPages({ params, next }: PagesProps) {
         <a
           class="button"
           href={page(next)}
-          onClick={() => previousPages.set(page(next), current)}
+          onClick={() =>
+            sessionStorage.setItem(PREVIOUS_KEY + page(next), current)}
         >
           Newer records
         </a>

@@ -58,6 +58,7 @@ const SUBJECTS_WAIT_MS = 1000;
 
 /** The command counts other things than the badge does, so only its reason is shown. */
 const UNDECODED_NOTE = /^left \d+ keys or values undecoded; the first: c/;
+const LIMIT_NOTE = /; stopped at \S+, there may be more/;
 const SCHEMA_ADVICE = /: pass --schema-registry URL, or --decode none .*/;
 
 const textOf = (payload: Payload) =>
@@ -139,7 +140,7 @@ function Records({ params }: { params: Params }) {
   const searchKey = JSON.stringify(search);
   const [exported, setExported] = useState({ searchKey, note: "" });
   const start = startOf(search);
-  const topics = useCall<{ name: string }>({ command: "topic list" }, "once");
+  const topics = useCall<{ name: string }>({ command: "topic list" });
   const names = topics.rows.map(({ name }) => name);
   const found = useCall<Message>(
     !schemas.isLoading || hasWaited ? callOf(search) : null,
@@ -164,12 +165,23 @@ function Records({ params }: { params: Params }) {
   const next = nextOf(search, found);
   // A full page that has a next one is not a failure.
   const exitCode = next && isCutShort(found) ? 0 : found.exitCode;
+  const isInterrupted = start === "live" && isRunning && found.endsWithNote;
+  const hasRecovered = useIsReadable(
+    isInterrupted ? search.topic.trim() : null,
+  );
+  const isLastPage = start !== "end" && start !== "live" && !next &&
+    !isCutShort(found);
   const notes = [
-    ...found.notes.filter((note) => !RESUME_NOTE.test(note)).map((note) =>
-      next && FULL_NOTE.test(note)
-        ? "This page is full at 50 MB."
-        : note.replace(UNDECODED_NOTE, "C").replace(SCHEMA_ADVICE, ".")
-    ),
+    ...found.notes.filter((note) =>
+      !RESUME_NOTE.test(note) && !(hasRecovered && note.startsWith("waiting"))
+    )
+      .map((note) => isLastPage ? note.replace(LIMIT_NOTE, "") : note).map((
+        note,
+      ) =>
+        next && FULL_NOTE.test(note)
+          ? "This page is full at 50 MB."
+          : note.replace(UNDECODED_NOTE, "C").replace(SCHEMA_ADVICE, ".")
+      ),
     exitCode === 0 && (next || !found.isStopped) &&
     coverageOf(search, found.rows, next !== undefined),
     exported.searchKey === searchKey && exported.note,
@@ -178,8 +190,7 @@ function Records({ params }: { params: Params }) {
     rows.filter((row) =>
       SIDES.some((side) => undecodedMark(row, side, encoded))
     ).length;
-  // After an outage, only a record shows that the view works again.
-  const isWaiting = found.isStale || found.endsWithNote;
+  const isWaiting = found.isStale || isInterrupted && !hasRecovered;
   const tools = (
     <>
       {start === "live" && (isRunning || rows.length >= TAIL_ROWS) && (
@@ -213,10 +224,10 @@ function Records({ params }: { params: Params }) {
         <Export
           key={searchKey}
           search={search}
-          lines={found.lines}
+          listed={found.rows}
           isWhole={found.exitCode === 0 && !isCutShort(found) &&
             !search.resume &&
-            !found.notes.some((note) => note.includes("there may be more"))}
+            !found.notes.some((note) => LIMIT_NOTE.test(note))}
           sides={schemas.sides}
           onNote={(note) => setExported({ searchKey, note })}
         />
@@ -284,6 +295,19 @@ function Records({ params }: { params: Params }) {
       )}
     </>
   );
+}
+
+/** Whether all partitions of a topic can be read. After an outage, a quiet topic's live view prints nothing that shows it. */
+function useIsReadable(topic: string | null): boolean {
+  const { rows, exitCode, isStale } = useCall<
+    { partitions: readonly { latestOffset?: number | null }[] }
+  >(
+    topic === null ? null : { command: "topic describe", args: [topic] },
+  );
+  return exitCode === 0 && !isStale &&
+    rows[0].partitions.every(({ latestOffset }) =>
+      typeof latestOffset === "number"
+    );
 }
 
 function detailOf(row: Message, encoded: readonly Side[] = []) {

@@ -71,7 +71,8 @@ export function Overview() {
   const isKq = brokers.rows.some(reportsLoad);
   const behind = byLag(groups.rows).filter(mayBeBehind);
   const others = [
-    ...brokers.rows.flatMap(brokerProblems),
+    // The verdict names the brokers that do not respond, and is more recent.
+    ...brokers.rows.filter((row) => row.isResponding).flatMap(brokerProblems),
     ...brokers.rows.flatMap(brokerNotes),
     ...useGrowingLags(groups.rows),
   ];
@@ -171,7 +172,7 @@ function useGrowingLags(groups: readonly GroupRow[]): Problem[] {
       lag > LAG_HIGH && rises >= LAG_LOOKS
     )
       .slice(0, GROUPS_SHOWN).map(([name, { lag }]) => ({
-        text: `group ${name} is ${count(lag)} records behind, and its lag is ` +
+        text: `group ${name} is ${count(lag)} offsets behind, and its lag is ` +
           "growing",
         href: link("groups", { name }),
       }));

@@ -66,7 +66,11 @@ export function Schemas({ params: { name } }: { params: Params }) {
           empty="There are no subjects. kq schema register SUBJECT FILE creates one."
         />
       </Card>
-      <RegisterSchema name={name} onChanged={listed.again} />
+      <RegisterSchema
+        name={name}
+        known={listed.rows}
+        onChanged={listed.again}
+      />
     </>
   );
 }
@@ -76,12 +80,19 @@ const FORMATS = [["AVRO", "Avro"], ["PROTOBUF", "Protobuf"], [
   "JSON Schema",
 ]] as const;
 
-function RegisterSchema({ name = "", onChanged }: Changes & { name?: string }) {
-  const [{ subject, type, schema }, bind] = useFields({
+function RegisterSchema(
+  { name = "", known, onChanged }: Changes & {
+    name?: string;
+    known: readonly Version[];
+  },
+) {
+  const [{ subject, chosen, schema }, bind] = useFields({
     subject: name,
-    type: "AVRO",
+    chosen: "",
     schema: "",
   });
+  const type = chosen ||
+    known.findLast((each) => each.subject === subject)?.type || "AVRO";
   return (
     <Action
       title="Register a schema"
@@ -92,8 +103,10 @@ function RegisterSchema({ name = "", onChanged }: Changes & { name?: string }) {
         flags: { type },
         input: schema,
       }}
-      done={(_, { rows: [row] }) =>
-        `Registered with id ${(row as { id: number }).id}.`}
+      done={(_, { rows: [row] }) => {
+        const { id, isNew } = row as { id: number; isNew: boolean };
+        return `${isNew ? "Registered" : "Already registered"} with id ${id}.`;
+      }}
       onChanged={onChanged}
     >
       <Field
@@ -102,7 +115,7 @@ function RegisterSchema({ name = "", onChanged }: Changes & { name?: string }) {
         required
         {...bind("subject")}
       />
-      <Choice label="Format" of={FORMATS} {...bind("type")} />
+      <Choice label="Format" of={FORMATS} {...bind("chosen")} value={type} />
       <TextArea label="Schema" rows={6} {...bind("schema")} />
     </Action>
   );

@@ -1,5 +1,7 @@
 // The form that produces a record, by default with the topic's schemas.
 
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { runToEnd } from "../use_call.ts";
 import { Action, type Changes } from "../parts/action.tsx";
 import { Warning } from "../parts/basics.tsx";
 import {
@@ -23,8 +25,19 @@ const ENCODINGS = [
   ["both", "both by their schemas"],
 ] as const;
 
+const ANYWAY = "Even if it may miss its key";
+
+/** Reads `name=value` or `name: value`. A name alone has the value null. */
+function headerOf(line: string): { key: string; value: string | null } {
+  const { index } = /=|:\s/.exec(line) ?? /:/.exec(line) ?? {};
+  return index === undefined ? { key: trimmed(line), value: null } : {
+    key: trimmed(line.slice(0, index)),
+    value: trimmed(line.slice(index + 1)),
+  };
+}
+
 export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
-  const [{ key, value, partition, tombstone, chosen, headers }, bind] =
+  const [{ key, value, partition, tombstone, anyway, chosen, headers }, bind] =
     useFields(
       {
         headers: "",
@@ -32,6 +45,7 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
         value: "",
         partition: "",
         tombstone: "",
+        anyway: "",
         chosen: "",
       },
       undefined,
@@ -50,14 +64,20 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
     partition: partition ? Number(partition) : undefined,
     headers: headers === ""
       ? undefined
-      : headers.split("\n").filter((line) => line.trim() !== "").map((line) => {
-        const [key, ...rest] = line.split("=");
-        const value = rest.length === 0 ? null : trimmed(rest.join("="));
-        return { key: trimmed(key), value };
-      }),
+      : headers.split("\n").filter((line) => line.trim() !== "").map(headerOf),
   });
+  // Only this form of the command looks for the partition that has the key.
+  const findsKey = tombstone !== "" && key !== "" && partition === "" &&
+    headers === "";
   const check = async (): Promise<string | null> => {
-    const now = await readTopicSchemas(name);
+    const [now, described] = await Promise.all([
+      readTopicSchemas(name),
+      runToEnd({ command: "topic describe", args: [name] }),
+    ]);
+    // The brokers would create it.
+    if (described.exitCode === ExitCode.NOT_FOUND) {
+      return `Nothing was sent, because the topic ${name} does not exist. The Topics screen can undelete or create it.`;
+    }
     const isSame = now.failure === null
       ? `${now.sides}` === `${schemas.sides}`
       : schemas.failure !== null || encode !== "text";
@@ -75,17 +95,18 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
         command: "produce",
         args: [name],
         flags: {
-          input: "ndjson",
+          ...findsKey ? { key, tombstone: true } : { input: "ndjson" },
+          yes: tombstone !== "" && anyway !== "",
           encode: encode !== "text"
             ? encode
             : unencoded.length > 0
             ? "none"
             : "",
         },
-        input,
+        input: findsKey ? undefined : input,
       }}
       check={check}
-      controls={{ encode: "Encode", partition: "Partition" }}
+      controls={{ encode: "Encode", partition: "Partition", yes: ANYWAY }}
       done={() => "Acknowledged."}
       onChanged={onChanged}
     >
@@ -105,6 +126,7 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
           value={encode}
         />
         <Check label="Tombstone" {...bind("tombstone")} />
+        {tombstone && <Check label={ANYWAY} {...bind("anyway")} />}
       </div>
       <div class="line">
         {!tombstone && <TextArea label="Value" rows={4} {...bind("value")} />}

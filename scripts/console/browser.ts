@@ -7,6 +7,7 @@ import {
   type Locator,
   type Page,
 } from "playwright-core";
+import { noteButtons, WATCH_BUTTONS } from "./buttons.ts";
 import { debianTool } from "../harness/install/install.ts";
 
 const PATIENCE_MS = 90_000;
@@ -33,6 +34,7 @@ export class Tab {
     page.setDefaultTimeout(PATIENCE_MS);
     page.on("pageerror", (error: Error) => this.faults.push(`${error.stack}`));
     page.on("console", (message: ConsoleMessage) => {
+      noteButtons(message.text());
       if (message.text().includes("Security Policy")) {
         this.faults.push(message.text());
       }
@@ -52,7 +54,18 @@ export class Tab {
       // The script has just created the CA.
       ignoreHTTPSErrors: true,
     });
+    await page.context().addInitScript(WATCH_BUTTONS);
     return new Tab(page, pictures);
+  }
+
+  /** Opens a second tab of the same browser profile. As with "Duplicate", it has this tab's session. */
+  async duplicate(): Promise<Tab> {
+    const [page] = await Promise.all([
+      this.page.waitForEvent("popup"),
+      this.page.evaluate("void open(location.href)"),
+    ]);
+    await page.waitForLoadState();
+    return new Tab(page, this.pictures);
   }
 
   card(name: string): Locator {

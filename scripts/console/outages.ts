@@ -23,7 +23,7 @@ const SCREENS: readonly (readonly [string, string, string, string])[] = [
   [
     "groups?name=payroll",
     "Offsets and members",
-    "Lag in records",
+    "Lag in offsets",
     "No permission",
   ],
   ["clients", "Clients that strain a broker", "None", "not authorized"],
@@ -38,7 +38,7 @@ const OVERDUE_MS = 11_000;
 
 /** One broker with a console, which can be frozen and restarted. */
 export class LoneBroker {
-  readonly #port = freePorts(2);
+  readonly #port = freePorts(3);
   readonly address = `127.0.0.1:${this.#port}`;
   readonly url = `http://127.0.0.1:${this.#port + 1}/`;
   #running: RunningKq | null = null;
@@ -46,6 +46,8 @@ export class LoneBroker {
   constructor(
     private readonly executable: string,
     private readonly folder: string,
+    /** Adds a SCRAM listener and ACLs. Anonymous clients may still do everything. */
+    private readonly hasUsers: boolean = false,
   ) {}
 
   async start(): Promise<void> {
@@ -55,6 +57,16 @@ export class LoneBroker {
       `--override=listeners=PLAINTEXT://127.0.0.1:${this.#port}`,
       "--override=offsets.topic.num.partitions=1",
       "--override=http.console=write",
+      ...this.hasUsers
+        ? [
+          `--override=listeners=PLAINTEXT://${this.address},SASL_PLAINTEXT://127.0.0.1:${
+            this.#port + 2
+          }`,
+          "--override=sasl.enabled.mechanisms=SCRAM-SHA-512",
+          "--override=authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
+          "--override=super.users=User:ANONYMOUS",
+        ]
+        : [],
     ], this.executable);
     await this.#running.until(/ready on/);
   }
@@ -65,9 +77,9 @@ export class LoneBroker {
   }
 
   /** Starts `kq console` for this broker. */
-  startConsole(): RunningKq {
+  startConsole(...flags: string[]): RunningKq {
     return new RunningKq(
-      ["console", `--port=${freePorts()}`, "-b", this.address],
+      ["console", `--port=${freePorts()}`, "-b", this.address, ...flags],
       this.executable,
     );
   }
@@ -157,7 +169,7 @@ async function liveView(tab: Tab, broker: LoneBroker): Promise<void> {
 async function stopped(tab: Tab, broker: LoneBroker): Promise<void> {
   await tab.go("groups?name=payroll");
   await tab.field("Move").selectOption("shift-by");
-  await tab.submit("Preview", { Records: "1" });
+  await tab.submit("Preview", { Offsets: "1" });
   await tab.submit("Reset 1 offset");
   await tab.sees("Reset offsets", "To undo");
   await broker.stop();

@@ -58,12 +58,13 @@ async function searchInTimeOrder(tab: Tab, shop: Shop): Promise<void> {
   await tab.field("Read").selectOption("time");
   await tab.submit("Search", { Since: `${FIRST_ORDER_MS + 1_200_000}` });
   await seesRequests(tab, range(1200, 1700));
-  await tab.sees("Records", "the earliest matches of all partitions");
+  await tab.sees("Records", "a later page can have earlier times");
   await tab.follow("Newer records");
   await seesRequests(tab, range(1700, 2200));
   await tab.follow("Newer records");
   await seesRequests(tab, range(2200, 2400));
   await tab.sees("Records", "the last page");
+  await tab.page.reload();
   await tab.follow("Older records");
   await seesRequests(tab, range(1700, 2200));
   await exportsRequests(tab, range(1200, 2400));

@@ -6,6 +6,7 @@ import {
   startSecuredConsole,
 } from "../../core/testing/fixtures/secured_console.ts";
 import { startBrowser, Tab } from "./browser.ts";
+import { checkButtons } from "./buttons.ts";
 import { denied, LoneBroker, OUTAGE_STEPS } from "./outages.ts";
 import { STEPS } from "./screens.ts";
 import { Shop } from "./shop.ts";
@@ -24,6 +25,10 @@ async function token(tab: Tab, broker: LoneBroker): Promise<void> {
     await tab.page.goto(url);
     await tab.page.getByText("read-only").waitFor();
     equal(tab.page.url(), `${site}#/`);
+    const second = await tab.duplicate();
+    await second.page.goto(`${site}#token=${"0".repeat(64)}`);
+    await second.page.waitForURL(`${site}#/`);
+    await second.page.close();
     await tab.page.reload();
     await tab.page.getByText("read-only").waitFor();
   } finally {
@@ -110,3 +115,4 @@ await step(
   () => logins(other, `https://127.0.0.1:${secured.httpsPort}/`),
 );
 await step("size", other, () => codeSize(other));
+checkButtons("run");

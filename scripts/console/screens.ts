@@ -167,7 +167,7 @@ async function groups(tab: Tab, shop: Shop) {
   await tab.follow(ODD_SHOWN);
   await tab.sees(
     "Offsets and members",
-    "Lag in recordsunknown",
+    "Lag in offsetsunknown",
     "sessions:1 is unknown",
   );
   match(
@@ -183,19 +183,19 @@ async function groups(tab: Tab, shop: Shop) {
     "or use “Make its members join again”",
   );
   await tab.sees("Offsets and members", /The group|Consumer/, "Fetch position");
-  await tab.sees("Lag, for up to 24 hours", "Lag in records");
+  await tab.sees("Lag, for up to 24 hours", "Lag in offsets");
   await tab.picture("group-active");
 }
 
 async function reset(tab: Tab, shop: Shop) {
   await tab.follow("Groups", "billing");
   await tab.field("Move").selectOption("shift-by");
-  await tab.submit("Preview", { Records: "-10" });
-  await tab.sees("Reset offsets", "reads 10 records again");
+  await tab.submit("Preview", { Offsets: "-10" });
+  await tab.sees("Reset offsets", "reads 10 offsets again");
   match(await twin(tab, shop, "Reset offsets"), /orders +0 +100 +90 /);
   await tab.picture("group");
   await tab.submit("Reset 3 offsets");
-  await tab.sees("Offsets and members", "Lag in records330");
+  await tab.sees("Offsets and members", "Lag in offsets330");
 }
 
 async function skipOneRecord(tab: Tab, shop: Shop) {
@@ -281,7 +281,7 @@ async function retentionAndPurge(tab: Tab, shop: Shop) {
   await tab.submit("Preview the purge", { "In partition": "1" });
   await tab.sees(
     "Purge records",
-    "up to 50 records",
+    "(50 records",
     "audit has not read 5",
     "for good",
   );

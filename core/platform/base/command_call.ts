@@ -2,6 +2,9 @@
 
 import { UNSEEN } from "./escapes.ts";
 
+/** The `client.id` of the commands that the console runs. */
+export const CONSOLE_CLIENT_ID = "kq-console";
+
 /** A switch is a boolean; `false`, `""` and `undefined` are not given. */
 export type CallFlags = Readonly<Record<string, string | boolean | undefined>>;
 

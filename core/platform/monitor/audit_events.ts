@@ -1,5 +1,6 @@
 // Turns audit events into the events of `kq cluster events`.
 
+import { CONSOLE_CLIENT_ID } from "../base/command_call.ts";
 import {
   isRejection,
   isUnconfirmed,
@@ -38,6 +39,11 @@ export function eventOfAudit(audit: AuditEvent): ClusterEvent | null {
   }
   if (action === "authorize") {
     const { operation, resourceType } = after;
+    // An open page repeats such requests, and shows what it may not see. The logs keep these denials.
+    if (
+      audit.client === CONSOLE_CLIENT_ID &&
+      `${operation}`.startsWith("Describe")
+    ) return null;
     const nameIf = (type: string): string | undefined =>
       resourceType === type ? resource : undefined;
     return {

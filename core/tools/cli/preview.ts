@@ -7,7 +7,11 @@
 
 import { encodeHex, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { hash } from "../../platform/base/hash.ts";
-import type { Preview, PreviewCount } from "../../platform/base/preview.ts";
+import type {
+  Inexactness,
+  Preview,
+  PreviewCount,
+} from "../../platform/base/preview.ts";
 import type { FlagRows } from "./args/flags.ts";
 import { DRY_RUN } from "./dry_run.ts";
 import { ExitCode } from "./exit_code.ts";
@@ -57,6 +61,7 @@ export class PreviewRecorder {
   isOutdated: boolean = false;
   readonly #expected: string | undefined;
   readonly #counts: { [name in PreviewCount]?: number | null } = {};
+  readonly #inexact: { [name in PreviewCount]?: Inexactness } = {};
   readonly #needs = new Set<string>();
   readonly #harms = new Set<string>();
   readonly #effects: string[] = [];
@@ -76,12 +81,18 @@ export class PreviewRecorder {
     );
   }
 
+  /** Whether `pin` returns the offsets of an earlier dry run, whatever a time means now. */
+  get isPinned(): boolean {
+    return this.#expected !== undefined;
+  }
+
   /** `undefined` unless a dry run has read its state. */
   get preview(): Preview | undefined {
     return this.#name === undefined ? undefined : {
       expect: this.#name,
       needs: [...this.#needs],
       counts: this.#counts,
+      inexact: this.#inexact,
       effects: this.#effects,
       harms: [...this.#harms],
       warnings: this.#warnings,
@@ -101,7 +112,10 @@ export class PreviewRecorder {
   }
 
   /** Adds to a count. `NaN` makes it unknown. */
-  count(name: PreviewCount, amount: number): void {
+  count(name: PreviewCount, amount: number, inexactness?: Inexactness): void {
+    if (inexactness && this.#inexact[name] !== "offsets") {
+      this.#inexact[name] = inexactness;
+    }
     const before = this.#counts[name];
     this.#counts[name] = before === null || Number.isNaN(amount)
       ? null

@@ -31,6 +31,8 @@ import {
   stricterRetention,
 } from "./retention_changes.ts";
 import {
+  amountIn,
+  areCounted,
   type OffsetRange,
   readersOf,
   recordCount,
@@ -52,6 +54,10 @@ interface Cost {
   readonly topic: string;
   readonly text: string;
   readonly ranges: readonly OffsetRange[];
+  /** How many of them stay until the rest of their segment has expired, if the brokers report it. */
+  readonly deferredCount?: number;
+  /** Set if the change deletes only some records of the ranges. */
+  readonly isUpperBound?: boolean;
 }
 
 /** Warns of the records that validated requests delete. It fails only for `--require-checks`. */
@@ -105,7 +111,19 @@ async function noteCosts(
     const counts = own.map(({ ranges }) =>
       ranges.length === 0 ? NaN : countOf(ranges)
     );
-    context.preview?.count("deletedRecords", Math.max(...counts));
+    const inexactness = !areCounted(own.flatMap(({ ranges }) => ranges))
+      ? "offsets"
+      : own.some(({ isUpperBound }) => isUpperBound)
+      ? "upperBound"
+      : "estimate";
+    context.preview?.count("deletedRecords", Math.max(...counts), inexactness);
+    if (own.length === 1 && own[0].deferredCount) {
+      context.preview?.count(
+        "deferredRecords",
+        own[0].deferredCount,
+        inexactness,
+      );
+    }
   }
   costs.sort((a, b) => countOf(b.ranges) - countOf(a.ranges));
   for (const { topic, text, ranges } of costs.slice(0, LINES_MAX)) {
@@ -311,7 +329,9 @@ function* costsOf(
   if (countOf(ranges) > 0) {
     const total = countOf(ranges);
     const about = (count: number): string =>
-      `${hasGaps ? "up to" : "about"} ${recordCount(count)}`;
+      hasGaps
+        ? `up to ${recordCount(count)}`
+        : `about ${amountIn(ranges, count)}`;
     const isReported = ranges.every(({ nextStart }) => nextStart !== undefined);
     const later = isReported
       ? ranges.reduce(
@@ -319,7 +339,8 @@ function* costsOf(
         0,
       )
       : 0;
-    const text = known.some(({ keptFrom }) => Number.isNaN(keptFrom))
+    const isUpperBound = known.some(({ keptFrom }) => Number.isNaN(keptFrom));
+    const text = isUpperBound
       ? `may delete up to ${
         recordCount(total)
       } for good, whose size or age cannot be read`
@@ -333,6 +354,8 @@ function* costsOf(
     yield {
       topic,
       ranges,
+      deferredCount: later,
+      isUpperBound,
       text: `${limits} ${text}${
         isReported ? "" : segmentCaveat(change, known)
       }`,
@@ -342,6 +365,7 @@ function* costsOf(
     yield {
       topic,
       ranges: known,
+      isUpperBound: true,
       text: `compaction deletes up to ${
         recordCount(countOf(known))
       } for good: the older values of each key, and all records without a key`,

@@ -138,6 +138,6 @@ export async function describeRetentionSpace(
     limitsText(changeAt(low))
   }, which frees ${freedText(best)}` +
     (count > 0
-      ? `, and deletes about ${recordCount(count)} more at first`
+      ? `, and deletes up to ${recordCount(count)} more at first`
       : "");
 }

@@ -33,7 +33,9 @@ export async function runJobs(
 ): Promise<number> {
   const jobs = new Map<number, JobProcess>();
   const output = new Serial();
-  const begin = async (id: number, job: Job) => {
+  /** The last job of each `turn`, until it has ended. */
+  const turns = new Map<string, Promise<void>>();
+  const begin = async (id: number, job: Job, earlier?: Promise<void>) => {
     const tell = (event: CallEvent) => {
       const line = encodeUtf8(`${id} ${JSON.stringify(event)}\n`);
       // If the broker has exited, the input ends as well.
@@ -41,6 +43,8 @@ export async function runJobs(
     };
     const own = new JobProcess(tell, job.input);
     jobs.set(id, own);
+    await earlier;
+    if (!own.stdoutHasReader()) return void jobs.delete(id);
     let undo: readonly Call[] | undefined;
     let recorder: PreviewRecorder | undefined;
     const exitCode = await run(job.words, {
@@ -59,9 +63,17 @@ export async function runJobs(
     });
     jobs.delete(id);
   };
+  const enqueue = (id: number, job: Job): void => {
+    const { turn } = job;
+    if (turn === undefined) return void begin(id, job);
+    const ended: Promise<void> = begin(id, job, turns.get(turn)).finally(() => {
+      if (turns.get(turn) === ended) turns.delete(turn);
+    });
+    turns.set(turn, ended);
+  };
   for await (const line of inputLines(process)) {
     const order: Order = JSON.parse(line);
-    if (order.kind === "run") void begin(order.id, order.job);
+    if (order.kind === "run") enqueue(order.id, order.job);
     else jobs.get(order.id)?.[order.kind]();
   }
   return 0;

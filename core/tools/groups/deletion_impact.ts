@@ -9,9 +9,10 @@ import { nameList } from "../cli/item_errors.ts";
 import { willPrompt } from "../cli/confirmation.ts";
 import { deletableBounds } from "../topics/purge_offsets.ts";
 import {
+  amountIn,
+  areCounted,
   groupsBehind,
   readersOf,
-  recordCount,
   recordsIn,
 } from "./topic_readers.ts";
 import { withRecordOffsets } from "./record_offsets.ts";
@@ -57,8 +58,8 @@ export async function noteTopicDeletions(
 }
 
 /**
- * One text for each topic, such as `orders (up to 12 records; read by billing)`. The count is
- * exact for records that a short read covers. For others, it includes transaction markers and gaps.
+ * One text for each topic, such as `orders (12 records; read by billing)`. If a short read does not
+ * cover the records, it counts offsets, which include transaction markers and gaps.
  */
 export async function describeImpact(
   context: CommandContext,
@@ -87,7 +88,7 @@ export async function describeImpact(
       ? "an unknown number of records"
       : count === 0
       ? "no records"
-      : `up to ${recordCount(count)}`;
+      : amountIn(ranges, count);
     const groups = [
       ...new Set(readers.byTopic.get(topic)?.map(({ group }) => group)),
     ].sort();
@@ -99,13 +100,15 @@ export async function describeImpact(
       ? "no group reads it"
       : "no visible group reads it";
     const unread = groupsBehind(readers, topic, ranges);
-    context.preview?.count("deletedRecords", count);
+    const inexactness = areCounted(ranges) ? undefined : "offsets";
+    context.preview?.count("deletedRecords", count, inexactness);
     context.preview?.count(
       "unreadRecords",
       unread.reduce(
         (most, each) => Math.max(most, each.count),
         readers.isComplete ? 0 : NaN,
       ),
+      inexactness,
     );
     const behind = unread.map(({ group, count }) =>
       `${group} has not read ${count} of them`

@@ -28,6 +28,21 @@ export function recordsIn(
     Math.max(end - Math.max(start, from), 0);
 }
 
+/** Whether `recordsIn` is exact for all of these. */
+export function areCounted(ranges: readonly OffsetRange[]): boolean {
+  return ranges.every(({ offsets }) => offsets !== undefined);
+}
+
+/** A sum of `recordsIn` with its unit: `12 records` if it is exact, and otherwise `12 offsets`. */
+export function amountIn(
+  ranges: readonly OffsetRange[],
+  count: number,
+): string {
+  return `${count} ${areCounted(ranges) ? "record" : "offset"}${
+    count === 1 ? "" : "s"
+  }`;
+}
+
 /** A committed offset, or an assigned partition with the offset -1. */
 interface Reading extends TopicPartition {
   readonly group: string;
@@ -110,7 +125,7 @@ export function unreadText(
   ranges: readonly OffsetRange[],
 ): string {
   const behind = groupsBehind(readers, topic, ranges).map(({ group, count }) =>
-    `${group} (${recordCount(count)})`
+    `${group} (${amountIn(ranges, count)})`
   );
   if (behind.length > 0) {
     return `not yet read by ${nameList(behind)}${

@@ -17,7 +17,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { errorField, nameList, reportItems } from "../cli/item_errors.ts";
 import { SHARE } from "../groups/group_positions.ts";
 import { isActive, memberLabel } from "../groups/groups.ts";
-import { recordCount } from "../groups/topic_readers.ts";
+import { counted } from "../../platform/base/counted.ts";
 import { sum } from "../../platform/base/sum.ts";
 import { liveOffsets } from "./live_offsets.ts";
 import { offsetCsv, omittedMetadataWarning } from "./offset_csv.ts";
@@ -33,7 +33,7 @@ export function noteMoment(
   context: CommandContext,
   expression: OffsetExpression,
 ): void {
-  if (expression.kind !== "time") return;
+  if (expression.kind !== "time" || context.preview?.isPinned) return;
   const moment = formatMoment(expression.timestampMs);
   context.note(`to the first records at or after ${moment}`);
 }
@@ -153,7 +153,7 @@ function skipHarms(
   const { cause } = skipping[0].skipped!;
   note(
     `warning: ${nameList(skipping.map(label))}: ${cause}, so the group skips ${
-      recordCount(count)
+      counted(count, "offset")
     } that it has not read; kq offset reset has --shift-by, --to-earliest and --to-latest`,
   );
   return ["skip unread records"];

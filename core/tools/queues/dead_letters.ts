@@ -58,7 +58,8 @@ export function deadLetterSource(
   };
 }
 
-const VERSION = "1:";
+const METADATA =
+  /^(?:(?:1:|2:(\d{1,9})(?:,|$))((?:[0-9a-z]+,[0-9a-z]+)(?:,[0-9a-z]+,[0-9a-z]+)*)?)?$/;
 /** The default of `offset.metadata.max.bytes`. */
 const METADATA_MAX_BYTES = 4096;
 
@@ -66,25 +67,26 @@ const METADATA_MAX_BYTES = 4096;
  * The finished offsets of one partition, stored as a committed offset: all before that
  * offset, and ranges after it in the commit's metadata. The metadata is `1:` and the
  * lengths of the alternating open and finished ranges, in base 36, separated by commas.
+ * Once dead letters have been sent again, it is `2:`, the decimal number of such runs, and those lengths.
  */
 export class RedriveProgress {
   /** Ascending and not adjacent; `end` is exclusive. The first starts at 0. */
   #ranges: (readonly [start: number, end: number])[];
+  /** A run that sends dead letters again may leave the ranges as they are. This tells its result from the state before it. */
+  #repeatCount: number;
 
   /** @throws {RangeError} If the metadata is not in the format above. */
   constructor(offset: number, metadata: string) {
-    if (!/^(1:[0-9a-z]+,[0-9a-z]+(,[0-9a-z]+,[0-9a-z]+)*)?$/.test(metadata)) {
+    const [match, repeats = "0", list] = METADATA.exec(metadata) ?? [];
+    if (match === undefined) {
       throw new RangeError(
         "the commit's metadata is not in a format that this kq knows",
       );
     }
     let end = Math.max(offset, 0);
     this.#ranges = [[0, end]];
-    const lengths = metadata === ""
-      ? []
-      : metadata.slice(VERSION.length).split(",").map((text) =>
-        parseInt(text, 36)
-      );
+    this.#repeatCount = Number(repeats);
+    const lengths = list?.split(",").map((text) => parseInt(text, 36)) ?? [];
     for (let index = 0; index < lengths.length; index += 2) {
       const start = end + lengths[index];
       end = start + lengths[index + 1];
@@ -102,9 +104,13 @@ export class RedriveProgress {
       [start, end],
       index,
     ) => [start - this.#ranges[index][1], end - start]);
-    return lengths.length === 0
-      ? ""
-      : VERSION + lengths.map((length) => length.toString(36)).join();
+    const texts = lengths.map((length) => length.toString(36));
+    if (this.#repeatCount > 0) return `2:${[this.#repeatCount, ...texts]}`;
+    return texts.length === 0 ? "" : `1:${texts}`;
+  }
+
+  countRepeat(): void {
+    this.#repeatCount++;
   }
 
   has(offset: number): boolean {

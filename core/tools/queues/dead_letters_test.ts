@@ -22,6 +22,20 @@ Deno.test("redrive progress survives a commit, and closes its gaps", () => {
   throws(() => new RedriveProgress(0, "2:other"), RangeError);
 });
 
+Deno.test("redrive progress counts the runs that send dead letters again", () => {
+  for (
+    const [before, after] of [["", "2:1"], ["1:3,3", "2:1,3,3"], [
+      "2:9,3,3",
+      "2:10,3,3",
+    ]]
+  ) {
+    const progress = new RedriveProgress(2, before);
+    progress.countRepeat();
+    equal(progress.metadata, after);
+    equal(new RedriveProgress(2, after).has(5), before !== "");
+  }
+});
+
 Deno.test("redrive progress rejects what does not fit into a commit", () => {
   const progress = new RedriveProgress(0, "");
   let offset = 1;

@@ -40,8 +40,12 @@ export async function agedSkip({ tab, other, kq }: Scene): Promise<void> {
   await tab.sees("Reset offsets", OUTDATED, "orders015001501skips 1 record");
   await tab.picture("outdated");
   await other.field("Move").selectOption("to-latest");
-  await other.submit("Undo");
-  await other.sees("Reset offsets", OUTDATED, "reads 1,495 records again");
+  await other.sees(
+    "Reset offsets",
+    /Earlier changekq offset reset billing .*--to-offset 6/,
+  );
+  await other.submit("Undo the earlier change");
+  await other.sees("Reset offsets", OUTDATED, "reads 1,495 offsets again");
   equal(await kq("offset export billing"), "orders,0,1500\n");
   await other.submit("Undo anyway");
   await other.sees("Reset offsets", "undone");
@@ -122,6 +126,7 @@ async function produceOnce({ tab, kq }: Scene): Promise<void> {
   equal(await recordCount(kq, "mails"), 1);
   await tab.submit("Produce");
   await tab.sees("Produce a record", "--encode value", "1 record sent");
+  equal(await tab.page.getByText("Nothing was sent").count(), 0);
   match(await kq("consume mails --last 1 -f %v{hex}"), /^00\w{8}0e$/);
 }
 
@@ -269,6 +274,7 @@ async function liveGaps({ tab, kq, broker }: LoneScene): Promise<void> {
     await broker.stop();
     await tab.sees("Records", /written after \d.* may be missing/);
     await broker.start();
+    await tab.sees("Records", "live, keeps");
     await seesNew(value);
   }
   await tab.sees("Records", "live, keeps");

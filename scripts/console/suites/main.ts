@@ -1,8 +1,10 @@
 // See scripts/console/suite.
 
 import { startBrowser, Tab } from "../browser.ts";
+import { checkButtons } from "../buttons.ts";
 import { step } from "../step.ts";
 import { changes } from "./changes.ts";
+import { controls } from "./controls.ts";
 import type { Suite } from "./scene.ts";
 import { searches } from "./searches.ts";
 import { kafka, setups } from "./setups.ts";
@@ -10,6 +12,7 @@ import { site } from "./site.ts";
 
 const SUITES: Readonly<Record<string, Suite>> = {
   changes,
+  controls,
   searches,
   site,
   setups,
@@ -45,3 +48,4 @@ await SUITES[name]({
     }
   },
 });
+if (!Deno.env.has("KQ_STEPS")) checkButtons(name);

@@ -44,7 +44,7 @@ async function redriveWhatWasPreviewed({ tab, kq }: Scene): Promise<void> {
   );
   await fail(kq, 0, 5);
   await tab.go("groups?name=workers");
-  await tab.sees("Offsets and members", "no members, and 5 records to read");
+  await tab.sees("Offsets and members", "no members, and a lag of 5 offsets");
   await tab.submit(PREVIEW);
   await tab.sees("Dead letters", "Records to send5");
   await fail(kq, 5, 7);
@@ -75,6 +75,31 @@ async function twoRedrives({ tab, other, kq }: Scene): Promise<void> {
   }));
   deepEqual(results.sort(), [false, true]);
   equal(await recordCount(kq, "jobs"), 17 + 1493 + 1500);
+}
+
+async function sendAgainOnce({ tab, other, kq }: Scene): Promise<void> {
+  const before = await recordCount(kq, "jobs");
+  for (const each of [tab, other]) {
+    await each.go("overview");
+    await each.go("groups?name=workers");
+    await each.field("To topic").fill("jobs-again");
+    await each.field("Also those already sent").check();
+    await kq("topic create jobs-again --if-not-exists");
+    await each.submit(PREVIEW);
+    await button(each, "Redrive 1,505 records").waitFor();
+  }
+  await tab.submit("Redrive 1,505 records");
+  await tab.sees("Dead letters", "Sent 1,505 records.");
+  await other.submit("Redrive 1,505 records");
+  await other.sees("Dead letters", OUTDATED);
+  deepEqual([
+    await recordCount(kq, "jobs"),
+    await recordCount(kq, "jobs-again"),
+  ], [before, 1505]);
+  await other.field("Also those already sent").uncheck();
+  await other.submit(PREVIEW, { "Progress group": "own" });
+  await other.sees("Dead letters", "own has recorded no earlier run");
+  await tab.go("overview");
 }
 
 async function redriveHasNoDeadEnd({ tab, kq }: Scene): Promise<void> {
@@ -118,6 +143,7 @@ async function resend({ tab, kq }: Scene): Promise<void> {
 export const REDRIVE_STEPS = [
   redriveWhatWasPreviewed,
   twoRedrives,
+  sendAgainOnce,
   redriveHasNoDeadEnd,
   resend,
 ];

@@ -13,6 +13,8 @@ interface SiteScene extends Scene {
   readonly url: string;
   readonly password: string;
   readonly nodes: readonly RunningKq[];
+  /** Starts a stopped node, by its index in `nodes`. */
+  restart(index: number): Promise<void>;
   /** The administrator's client settings. */
   readonly settings: Readonly<Record<string, string>>;
 }
@@ -107,6 +109,8 @@ async function stuckGroup({ tab, kq, settings }: SiteScene): Promise<void> {
   }
   await tab.go("overview");
   await tab.sees("Health", "Healthy3 of 3 brokers", "Group billing is stuck");
+  await tab.go("groups?name=billing");
+  await tab.sees("Offsets and members", "skip it with “past one record”");
 }
 
 async function oneNodeDown({ tab, nodes }: SiteScene): Promise<void> {
@@ -122,17 +126,36 @@ async function oneNodeDown({ tab, nodes }: SiteScene): Promise<void> {
   await tab.picture("broker-offline");
 }
 
-async function twoNodesDown({ tab, nodes }: SiteScene): Promise<void> {
-  await nodes[1].stop("SIGKILL");
+async function recovery({ tab, nodes, restart }: SiteScene): Promise<void> {
+  await restart(2);
+  await tab.go("overview");
+  await tab.sees("Health", "Healthy3 of 3 brokers");
+  nodes[2].signal("SIGSTOP");
+  await tab.sees("Health", "Degraded").finally(() =>
+    nodes[2].signal("SIGCONT")
+  );
+  await tab.sees("Health", "Healthy3 of 3 brokers");
+  equal(await tab.card("Health").getByText(/not responding|tunnel/).count(), 0);
+}
+
+async function twoNodesDown({ tab, nodes, restart }: SiteScene): Promise<void> {
+  await nodes[2].stop();
+  await tab.go("brokers?name=3");
+  await tab.sees("Offline", "it shut down");
+  await restart(2);
+  await Promise.all([nodes[1].stop("SIGKILL"), nodes[2].stop("SIGKILL")]);
   await setTimeout(60_000);
   await tab.go("overview");
   await tab.sees("Health", "Unavailable1 of 3 brokers reached");
   await tab.page.locator(".verdict.bad").waitFor();
   await tab.picture("no-quorum");
   await tab.go("brokers");
-  await tab.sees("Load", /1(up|controller).*2not responding.*3offline/);
+  await tab.sees("Load", /1(up|controller).*2not responding.*3not responding/);
   equal(await tab.page.getByText(/Broker 1: not responding/).count(), 0);
   await tab.picture("no-quorum-brokers");
+  await tab.go("brokers?name=3");
+  await tab.sees("Offline", /broker-unreachable|why it stopped is unknown/);
+  equal(await tab.page.getByText("it shut down").count(), 0);
 }
 
 export async function site(
@@ -153,14 +176,14 @@ export async function site(
     );
     return running;
   };
-  const nodes = ports.map((port) =>
+  const start = (port: number): RunningKq =>
     run([
       "broker",
       "start",
       `${path}/nodes/localhost-${port}/server.properties`,
       "--override=http.console=write",
-    ])
-  );
+    ]);
+  const nodes = ports.map(start);
   await Promise.all(nodes.map((node) => node.until(/ready on/)));
   const connection = `--command-config=${path}/admin.properties`;
   const kq = kqWith(connection, "--timeout=2m");
@@ -179,12 +202,27 @@ export async function site(
     "sasl.username": "admin",
     "sasl.password": password,
   };
-  await steps<SiteScene>({ tab, other, kq, url, password, nodes, settings }, [
+  const restart = async (index: number): Promise<void> => {
+    nodes[index] = start(ports[index]);
+    await nodes[index].until(/ready on/);
+    await kq("wait cluster --nodes 3 --healthy");
+  };
+  await steps<SiteScene>({
+    tab,
+    other,
+    kq,
+    url,
+    password,
+    nodes,
+    restart,
+    settings,
+  }, [
     narrowAcls,
     ownPassword,
     logOut,
     stuckGroup,
     oneNodeDown,
+    recovery,
     twoNodesDown,
   ]);
 }

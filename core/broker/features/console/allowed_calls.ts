@@ -65,7 +65,11 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     inputBy: "offset-json-file",
     readsBy: "dry-run",
   }],
-  ["produce", { values: ["input", "encode"], changes: ["TOPIC"] }],
+  ["produce", {
+    switches: ["tombstone", "yes"],
+    values: ["key", "input", "encode"],
+    changes: ["TOPIC"],
+  }],
   ["config get", { switches: ["all"] }],
   ["config set", {
     switches: ["dry-run", "yes"],
@@ -101,7 +105,15 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     writesBy: "execute",
   }],
   ["offset import", {
-    switches: ["exact", "share", "live", "skip-missing", "dry-run", "execute"],
+    switches: [
+      "exact",
+      "share",
+      "live",
+      "skip-missing",
+      "dry-run",
+      "execute",
+      "force",
+    ],
     values: ["expect"],
     changes: ["-", "GROUP"],
   }],
@@ -111,7 +123,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     changes: ["GROUP"],
   }],
   ["queue redrive", {
-    switches: ["dry-run", "untracked", "yes"],
+    switches: ["dry-run", "again", "untracked", "yes"],
     values: ["group", "offset", "to", "progress-group", "expect"],
     readsBy: "dry-run",
   }],

@@ -27,6 +27,7 @@ import {
   type Call,
   type CallFlags,
   commandLine,
+  CONSOLE_CLIENT_ID,
 } from "../../../platform/base/command_call.ts";
 import type { CallEvent, SessionInfo } from "./call.ts";
 import { type HttpUsers, loginNeeded } from "../../auth/http_users.ts";
@@ -170,7 +171,7 @@ export class ConsoleRoutes {
       logAudit(this.#options.logger, {
         principal: `User:${visitor.user?.name ?? "ANONYMOUS"}`,
         address: hostOf(request.peer),
-        client: "kq-console",
+        client: CONSOLE_CLIENT_ID,
         action: "console.run",
         resource: call.args?.[0] ?? "",
         after: { command: commandLine({ ...call, input: undefined }) },

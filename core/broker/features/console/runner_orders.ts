@@ -19,6 +19,8 @@ export interface Job {
   readonly token?: string;
   /** One line of standard input. */
   readonly input?: string;
+  /** Jobs with the same value run one after the other. */
+  readonly turn?: string;
 }
 
 export type Order =

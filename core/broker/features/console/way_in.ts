@@ -7,6 +7,7 @@ import { Secret } from "../../../platform/config/secret.ts";
 import {
   type Call,
   type CallFlags,
+  CONSOLE_CLIENT_ID,
   wordsOf,
 } from "../../../platform/base/command_call.ts";
 import { passwordJaasLine } from "../../../platform/security/sasl/jaas_logins.ts";
@@ -52,7 +53,7 @@ export function wayInOf(
 export function jobOf(call: Call, way: WayIn, user: HttpUser | null): Job {
   const keys = [
     `bootstrap.servers=${way.address}`,
-    "client.id=kq-console",
+    `client.id=${CONSOLE_CLIENT_ID}`,
     `security.protocol=${way.securityProtocol}`,
     ...trustKeys(way),
     ...user === null ? [] : loginKeys(user),
@@ -84,7 +85,17 @@ export function jobWithSettings(
       ...wordsOf(call),
     ],
     ...call.input !== undefined && { input: call.input },
+    ...call.flags?.expect && { turn: subjectOf(call) },
   };
+}
+
+/**
+ * The group, topic or principal that a change is about. Kafka cannot compare and set, so two
+ * confirmations of one preview would both find its state unless they take turns.
+ */
+function subjectOf({ command, args = [] }: Call): string {
+  const name = args[/^(config |offset import)/.test(command) ? 1 : 0] ?? "";
+  return command === "topic purge" ? name.split(":")[0] : name;
 }
 
 /** The same for a shell, where the visitor's own file has the secrets. */

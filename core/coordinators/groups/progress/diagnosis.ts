@@ -246,7 +246,7 @@ function noConsumer(
     ? `, and a lag of ${lag + abortedCount}`
     : lag === 0
     ? ""
-    : `, and ${counted(lag, "record")} to read`;
+    : `, and a lag of ${counted(lag, "offset")}`;
   const nextStep = departure?.dropoutCount && (lag || partitions.length === 0)
     ? `Look in the log of its last consumer: ${departure.cause}.${
       departureHint(departure.cause)

@@ -59,7 +59,7 @@ export const TROUBLES = {
   // It assigns itself partition 0.
   assigned: {
     kind: "unread-partition",
-    summary: /waiting in \S*assigned:1 .*commits without joining/,
+    summary: /offsets? in \S*assigned:1 .*commits without joining/,
     written: BOTH,
   },
   latest: {
