@@ -12,11 +12,13 @@ import type { ReadJob } from "./_read_job.ts";
 export function openFileSink(
   context: CommandContext,
   calls: MemberCalls,
-  { flags, printerFor }: ReadJob,
+  { flags, printerFor, contents }: ReadJob,
   destination: FileDestination,
 ): Promise<GroupSink> {
   return openExport(context, calls, {
     ...destination,
+    contents,
+    keepsBytes: flags.decode === "none",
     async printersOf(format) {
       if (format === "parquet") {
         const { parquetFilePrinter } = await import("./_parquet_printer.ts");

@@ -119,9 +119,12 @@ export class LastRanges {
   }
 }
 
+/** The metadata of an export's other commits, by which its group can be recognized. */
+export const EXPORT_METADATA = "kq-export-1";
+
 /** The metadata for a commit of the range's first offset. */
 export function announcement({ to }: FileRange): string {
-  return `kq-export-1:${to}`;
+  return `${EXPORT_METADATA}:${to}`;
 }
 
 /** The end of the range that a commit has announced; `null` if it has not. */

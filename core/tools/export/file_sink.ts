@@ -24,7 +24,12 @@ import { ExitError } from "../cli/usage_error.ts";
 import type { GroupSink } from "../sinks/group_sink.ts";
 import type { MemberCalls } from "../sinks/member_calls.ts";
 import type { ExportFolder } from "./export_folder.ts";
-import { announcement, fileName, type FileRange } from "./file_names.ts";
+import {
+  announcement,
+  EXPORT_METADATA,
+  fileName,
+  type FileRange,
+} from "./file_names.ts";
 import type { OpenRange, RangeFile, RangeFormat } from "./open_ranges.ts";
 import type { UnfinishedRange } from "./resume.ts";
 
@@ -292,7 +297,9 @@ export class FileSink implements GroupSink {
     for (const { records } of ranges) records.release();
     if (!isOwner) return;
     await this.folder.save(positions);
-    await calls.commit(offsets);
+    await calls.commit(
+      offsets.map((each) => ({ ...each, metadata: EXPORT_METADATA })),
+    );
   }
 
   async #put(range: ClosedRange, file: RangeFile): Promise<void> {

@@ -7,6 +7,7 @@ import {
   HostError,
   type ReadOnlyFile,
 } from "../../platform/host/host.ts";
+import type { ByteSource } from "../../processing/sql/parquet/leaf.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
@@ -55,6 +56,21 @@ export class InputFile {
   /** The file if it has no path: standard input, or what `save` has written. */
   get saved(): ReadOnlyFile | null {
     return this.#saved;
+  }
+
+  /** `saved`, for a reader of Parquet. */
+  savedSource(): ByteSource {
+    const saved = this.#saved!;
+    return {
+      name: this.name,
+      sizeBytes: saved.size(),
+      read(position, sizeBytes) {
+        const bytes = new Uint8Array(sizeBytes);
+        return Promise.resolve(
+          bytes.subarray(0, saved.readAt(bytes, position)),
+        );
+      },
+    };
   }
 
   /** `NaN` if it is not known. */

@@ -26,6 +26,7 @@ import { LineReader, type RecordInputs } from "../cli/formats/line_reader.ts";
 import type { TopicLimit } from "../records/bulk_producer.ts";
 import { inputLimit } from "../records/input_limit.ts";
 import { InputFile } from "./input_files.ts";
+import { OwnExports } from "./own_exports.ts";
 import type { RecordEncoder } from "./record_encoder.ts";
 import {
   isRowFormat,
@@ -74,6 +75,7 @@ export class RecordSources {
   /** `null` for a format of rows. */
   readonly #openLines: OpenSource | null;
   #rows: ReadRows | null = null;
+  readonly #exports: OwnExports;
   readonly #checked = new Set<InputFile>();
   encoder: RecordEncoder | null = null;
 
@@ -86,6 +88,7 @@ export class RecordSources {
     this.#context = context;
     this.#options = options;
     checkRowOptions(options);
+    this.#exports = new OwnExports(context, paths, options, this.#cleanup);
     this.#openLines = isRowFormat(options.input) ? null : lineSources(options);
     this.#files = (paths.length === 0 ? ["-"] : paths).map((path) =>
       this.#cleanup.use(new InputFile(context, path, this.mayCheck))
@@ -135,8 +138,13 @@ export class RecordSources {
     file: InputFile,
     shareRead: () => number,
   ): Promise<RecordSource> {
-    const records = (await this.#openRows())?.(file, this.#checked.has(file)) ??
-      this.#openLines!(file.chunks());
+    const rows = await this.#openRows();
+    const records = await this.#exports.recordsOf(
+      file,
+      () =>
+        rows?.(file, this.#checked.has(file)) ??
+          this.#openLines!(file.chunks()),
+    );
     return {
       records: this.encoder?.encoded(records) ?? records,
       path: file.path,

@@ -182,16 +182,7 @@ async function parquetRows(
   if (found !== null) cleanup.defer(found.close);
   for (const note of found?.notes ?? []) context.note(printable(note));
   const { columns, batches } = await openParquet(
-    found?.sources ?? [{
-      name: file.name,
-      sizeBytes: saved!.size(),
-      read(position, sizeBytes) {
-        const bytes = new Uint8Array(sizeBytes);
-        return Promise.resolve(
-          bytes.subarray(0, saved!.readAt(bytes, position)),
-        );
-      },
-    }],
+    found?.sources ?? [file.savedSource()],
     found?.foldersOf ?? (() => new Map()),
     printedScalarOf,
   );

@@ -36,6 +36,8 @@ export interface ParquetFile {
   /** One for each field. */
   readonly assemblers: readonly Assembler[];
   readonly rowGroups: readonly RowGroup[];
+  /** What its writer has added to the footer. */
+  readonly metadata: ReadonlyMap<string, string | undefined>;
 }
 
 /** Where a file stands in its table. */
@@ -95,7 +97,15 @@ export async function readFooter(
     })),
     isPlainName,
   );
-  return { source, fields, assemblers, rowGroups: metadata.row_groups };
+  return {
+    source,
+    fields,
+    assemblers,
+    rowGroups: metadata.row_groups,
+    metadata: new Map(
+      metadata.key_value_metadata?.map(({ key, value }) => [key, value]),
+    ),
+  };
 }
 
 /** Reads a file's rows in the columns of its table. @returns The offset after its last row. */

@@ -19,7 +19,7 @@ const GROUP_ROW_COUNT = 100_000;
 /** The estimated memory of the rows that wait for their row group. */
 const GROUP_MEMORY_BYTES = 6 * 1024 * 1024;
 
-interface Encoding {
+export interface Encoding {
   readonly elements: readonly SchemaElement[];
   /** Converts a value that is not NULL to what the library takes. */
   readonly convert: (value: Value) => unknown;
@@ -132,7 +132,8 @@ function converted({ convert }: Encoding, value: Value): unknown {
   return value === null ? null : convert(value);
 }
 
-function encodingOf({ name, type }: Field, isUtc: boolean): Encoding {
+/** How a column is described and stored. */
+export function encodingOf({ name, type }: Field, isUtc: boolean): Encoding {
   const own = { name, repetition_type: "OPTIONAL" } as const;
   const inner = (name: string, type: SqlType) =>
     encodingOf({ name, type }, isUtc);
