@@ -175,7 +175,8 @@ export const FLAGS = {
   "file-size": {
     kind: "text",
     value: "SIZE",
-    doc: "With --output-dir: start a new file at this size (default 16MiB)",
+    doc:
+      "With --output-dir: start a new file at this size (default 16MiB); a table and --folder-by count the records' stored bytes",
   },
   "file-age": {
     kind: "duration",

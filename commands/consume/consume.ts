@@ -36,6 +36,8 @@ export default withBackupSource(command({
 
     With --output-dir, each record ends up in exactly one file, also after a crash or a rebalance. A
     file is named TOPIC-PARTITION-FIRST-LAST after its offsets, and appears only when it is complete.
+    The folder decides where an export continues. With -o parquet, each field of the values gets a
+    typed column, and a value that does not fit goes whole into the column _raw.
     Open files are held in memory. If together they exceed 128 MiB and twice --file-size, the largest
     is written early.
 

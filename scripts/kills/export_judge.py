@@ -8,15 +8,15 @@ import sys
 import duckdb
 
 folder, extension, count = sys.argv[1], sys.argv[2], int(sys.argv[3])
-reader, value = {
-    "parquet": ("read_parquet", "decode(value)"),
-    "ndjson": ("read_ndjson", "value"),
-    "csv": ("read_csv", "value"),
-}[extension]
+columns = (
+    '_partition as "partition", _offset as "offset", id'
+    if extension == "parquet"
+    else """ "partition", "offset", (value::json->>'id')::bigint as id"""
+)
 duckdb.sql(f"""
     create table records as
-    select "partition", "offset", ({value}::json->>'id')::bigint as id, filename
-    from {reader}('{folder}/*', filename = true)""")
+    select {columns}, filename
+    from read_{extension}('{folder}/*', filename = true)""")
 found = duckdb.sql("""
     select count(*), count(distinct id), count(distinct ("partition", "offset")), min(id), max(id)
     from records""").fetchall()[0]

@@ -82,6 +82,7 @@ class Trial {
   /** @returns The number of files. */
   async look(): Promise<number> {
     for await (const { key, sizeBytes } of this.store.list("")) {
+      if (key.startsWith(".kq/")) continue;
       equal(sizeBytes, this.#sizes.get(key) ?? sizeBytes, `${key} has changed`);
       this.#sizes.set(key, sizeBytes);
     }
@@ -153,7 +154,7 @@ for (const format of ["parquet", "csv", "ndjson"]) {
   const folder = isBucket ? await trial.download() : location;
   deepEqual(
     [...Deno.readDirSync(folder)].filter(({ name }) =>
-      !name.startsWith(format)
+      !name.startsWith(format) && name !== ".kq"
     ),
     [],
   );

@@ -198,6 +198,15 @@ export const kills: readonly Check[] = [
     needs: ["micromamba"],
   },
   {
+    name: "a week of nightly exports, judged by DuckDB and pyarrow",
+    short: [`${RUN} scripts/kills/export_week.ts --seed $SEED`, 30],
+    long: [
+      `${RUN} scripts/kills/export_week.ts --seed $SEED --records 20000`,
+      60,
+    ],
+    needs: ["micromamba"],
+  },
+  {
     name: "five nodes lose one for good",
     short: [
       `${RUN} scripts/kills/self_repair_kills.ts --seed $SEED --partitions 5 --seconds 3`,

@@ -10,7 +10,7 @@ ls lake
 tr , ';' <orders.csv | gzip >orders.csv.gz; kq produce orders orders.csv.gz -i csv --key-field id
 kq consume orders --group lake --output-dir lake -o parquet --until-end
 ls lake
-kq consume orders --group lines --output-dir lines --until-end
+kq consume orders --group lines --output-dir lines --until-end -o text
 cat lines/*
 kq consume orders --group loader --until-end -- false
 kq consume orders --group loader --until-end -- sh -c 'cat >>loaded'
