@@ -15,11 +15,9 @@ import { prefetchRead } from "./segment/segment_prefetch.ts";
 import type { AbortedTransaction } from "./index/transaction_index.ts";
 import { type CheckedHeaders, checkHeaders } from "./check_headers.ts";
 import { isCorruption } from "./corrupt_file_error.ts";
+import { afterEmpty, sizeBeforeEmptyPair } from "./empty_batches.ts";
 import type { LeaderEpochs } from "./leader_epochs.ts";
 import type { LogIntegrity } from "./manifest/log_integrity.ts";
-
-/** Their headers take a few milliseconds to read. */
-const EMPTY_BATCHES_MAX = 100_000;
 
 interface ReadLog {
   readonly segments: SegmentList;
@@ -48,7 +46,11 @@ export function readLog(log: ReadLog, request: LogReadRequest): LogRead {
   }
 }
 
-function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
+function readSegments(
+  log: ReadLog,
+  request: LogReadRequest,
+  hasSkipped = false,
+): LogRead {
   const { segments } = log;
   const { offset, logEndOffset } = request;
   const limit = Math.min(request.upToOffset, logEndOffset);
@@ -71,9 +73,12 @@ function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
       checkRead(log, i, request, null, 0);
       continue;
     }
-    if (request.skipsEmpty && found.sizeBytes === BATCH_HEADER_BYTES) {
+    if (
+      request.skipsEmpty && !hasSkipped &&
+      found.sizeBytes === BATCH_HEADER_BYTES
+    ) {
       const next = afterEmpty(segments, i, found, limit) ?? offset;
-      return readSegments(log, { ...request, offset: next, skipsEmpty: false });
+      return readSegments(log, { ...request, offset: next }, true);
     }
     const segmentEnd = segments.endOffset(i, logEndOffset);
     const end = endPosition(segment, found, Math.min(limit, segmentEnd), {
@@ -84,14 +89,18 @@ function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
       : request.maxBytes;
     const foundBytes = Math.min(end - found.position, wanted);
     const checked = checkRead(log, i, request, found, Math.max(0, foundBytes));
-    const sizeBytes = checked?.sizeBytes ?? foundBytes;
+    const checkedBytes = checked?.sizeBytes ?? foundBytes;
+    const sizeBytes = request.skipsEmpty === "adjacent"
+      ? sizeBeforeEmptyPair(segment, found, checkedBytes)
+      : checkedBytes;
     if (sizeBytes <= 0) return nothing(request);
     const range = { position: found.position, sizeBytes };
     return {
       source: new LogSlice(segment.log, range, request.directory),
       baseOffset: found.baseOffset,
       isFirstBatchCut: sizeBytes < found.sizeBytes,
-      isInOlderSegment: i < segments.count - 1 && limit >= segmentEnd,
+      isInOlderSegment: sizeBytes < checkedBytes ||
+        i < segments.count - 1 && limit >= segmentEnd,
       abortedTransactions: request.withAborted !== true
         ? null
         // Most logs have none, and then there is no need to look up where the read ends.
@@ -109,34 +118,6 @@ function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
     };
   }
   return nothing(request);
-}
-
-/** The offset after the batches without records from `first` on; `null` if none with records follows soon, and before the limit. */
-function afterEmpty(
-  segments: SegmentList,
-  index: number,
-  first: FoundBatch,
-  limit: number,
-): number | null {
-  let offset: number | null = null, count = 0;
-  for (
-    let { position } = first;
-    index < segments.count;
-    index++, position = 0
-  ) {
-    const segment = segments.at(index)!;
-    if (segment.corruptRanges.length > 0) return null;
-    const scan = segment.scan(position);
-    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-      if (batch.lastOffset >= limit || ++count > EMPTY_BATCHES_MAX) return null;
-      if (
-        batch.magic < 2 || batch.sizeBytes > BATCH_HEADER_BYTES
-      ) return offset;
-      offset = batch.lastOffset + 1;
-    }
-    if (scan.fault !== null) return null;
-  }
-  return null;
 }
 
 /** Returns `null` if the headers need no check. @throws {CorruptFileError} As `checkHeaders`. */

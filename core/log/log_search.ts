@@ -22,6 +22,7 @@ import {
   prefetchTimestamp,
 } from "./segment/segment_prefetch.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
+import { isEmptyBatch } from "./empty_batches.ts";
 
 /** A record, by its offset and its timestamp. */
 export interface TimestampedOffset {
@@ -124,6 +125,7 @@ export function findMaxTimestamp(
   const scan = latest.scan(latest.offsetIndex.floorPosition(offset));
   for (let batch = scan.next(); batch !== null; batch = scan.next()) {
     if (batch.maxTimestampMs !== timestampMs) continue;
+    if (timestampMs < 0 && isEmptyBatch(batch)) continue;
     const record = recordsOf(scan, batch).find((record) =>
       timeOf(record) === timestampMs
     );

@@ -172,8 +172,11 @@ export interface ReadOptions {
   readonly upToOffset: number;
   /** Lists the aborted transactions. */
   readonly withAborted?: boolean;
-  /** Starts after batches without records, if the reader may see a later batch that has some. */
-  readonly skipsEmpty?: boolean;
+  /**
+   * Starts after batches without records, or at the last of them if the reader may see no later records.
+   * With `adjacent`, the read also ends before it would have two such batches in a row.
+   */
+  readonly skipsEmpty?: "leading" | "adjacent" | undefined;
   /** If set, a read that would wait for the device calls this and returns no batches. */
   readonly onCold?: (read: ColdRead) => void;
   /** Probes the page cache for `onCold`, even if no recent read was cold. */

@@ -7,6 +7,7 @@
 //   --kafka     Apache Kafka then starts on the nodes' directories, and serves the same records
 
 import { deepEqual, equal } from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { createGroupConsumer } from "../../core/client/group_consumer.ts";
 import { createProducer } from "../../core/client/producer.ts";
 import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
@@ -14,6 +15,7 @@ import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { KraftCluster, runKq } from "../harness/brokers/kraft_cluster.ts";
 import { mustRun } from "../harness/commands.ts";
+import { findGo } from "../harness/go.ts";
 import { verifySegments } from "../harness/java/dump_log_segments.ts";
 import { clientKinds } from "./suite/client_kinds.ts";
 
@@ -141,7 +143,15 @@ async function leaveGaps(): Promise<number[]> {
   const kept: number[] = [];
   let offset = 0;
   // Each erasure ends a segment. `x` is erased, and a word is a batch.
-  for (const segment of ["x x xo oxo ox", "o xx x", "x", "oxo xo o"]) {
+  for (
+    const segment of [
+      "x x xo oxo ox",
+      "o xx x",
+      "x",
+      "oxo xo o",
+      "o x x o x x x",
+    ]
+  ) {
     for (const [index, batch] of segment.split(" ").entries()) {
       const lines = [...batch].map((letter) => {
         if (letter === "o") kept.push(offset);
@@ -182,6 +192,20 @@ async function readWithClients(kept: readonly number[]): Promise<void> {
   }
 }
 
+/** kafka-go is no client of the suite. At the erased end of the log, it must neither panic nor start again. */
+async function readWithKafkaGo(kept: readonly number[]): Promise<void> {
+  const source = fileURLToPath(new URL("clients/kafka_go", import.meta.url));
+  const args = ["run", "-C", source, ".", cluster.bootstrap, "gaps"];
+  const { stdout, stderr } = await new Deno.Command(await findGo(), { args })
+    .output();
+  equal(
+    decodeUtf8(stdout),
+    kept.map((offset) => `${offset} kept ${offset}\n`).join(""),
+    decodeUtf8(stdout) + decodeUtf8(stderr),
+  );
+  console.log("ok   kafka-go reads across the gaps");
+}
+
 async function switchToKafka(records: string): Promise<void> {
   for (
     const { outcome, feature, reason } of await verifySegments(
@@ -212,7 +236,10 @@ await cluster.startKq();
 await kq("wait cluster --for 1m");
 await eraseUnderLoad();
 const kept = await leaveGaps();
-if (Deno.args.includes("--clients")) await readWithClients(kept);
+if (Deno.args.includes("--clients")) {
+  await readWithKafkaGo(kept);
+  await readWithClients(kept);
+}
 const records = await readAll();
 await cluster.stop();
 for (const { dataDirectory } of cluster.nodes) {

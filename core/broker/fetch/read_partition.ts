@@ -3,8 +3,16 @@
 
 import type { LogRead, ReadOptions } from "../../log/log_slice.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
+import {
+  BATCH_HEADER_BYTES,
+  batchLastOffset,
+  batchMagic,
+  batchRecordCount,
+} from "../../platform/record/batch_header.ts";
 import { downConvert } from "../../platform/record/convert.ts";
 import type { OldMagic } from "../../platform/record/message_set.ts";
+import { encodeBatch } from "../../platform/record/record_batch.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { fetchResponse } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
@@ -36,6 +44,12 @@ export const WHOLE_BATCH_SINCE = 3;
  * without records. An erasure can leave such batches at the end of a segment.
  */
 const EMPTY_BATCHES_SINCE = 12;
+
+/**
+ * kafka-go's reader, whose last version is 10, panics at two adjacent batches without records. After a
+ * response that has only one such batch, it goes back to offset 1, unless a truncated batch follows.
+ */
+const ADJACENT_EMPTY_BATCHES_SINCE = 11;
 
 /** The result of a read, and its response fields. */
 export interface PartitionRead extends ResponsePartition {
@@ -113,8 +127,12 @@ export function readPartition(
     wanted,
     options,
   );
+  const emptyTail = conversion === undefined && source !== null &&
+      skipsEmptyFor(options) === "adjacent"
+    ? paddedIfEmpty(source)
+    : null;
   const records = conversion === undefined
-    ? source ?? NO_RECORDS
+    ? emptyTail ?? source ?? NO_RECORDS
     : options.defersConversion
     ? NO_RECORDS
     : convert(conversion);
@@ -123,8 +141,9 @@ export function readPartition(
     highWatermark,
     logStartOffset,
     recordBytes: recordSize(records),
-    logBytes: read?.source.sizeBytes ?? 0,
-    isInOlderSegment: read?.isInOlderSegment ?? false,
+    // kafka-go fetches an empty tail again and again, so that fetch waits as one without records does.
+    logBytes: emptyTail === null ? read?.source.sizeBytes ?? 0 : 0,
+    isInOlderSegment: emptyTail === null && (read?.isInOlderSegment ?? false),
     hasDivergingEpoch: diverging !== null,
     conversion: options.defersConversion ? conversion : undefined,
     fields: {
@@ -142,6 +161,26 @@ export function readPartition(
       records,
     },
   };
+}
+
+function skipsEmptyFor(
+  { apiVersion, isFollower }: PartitionReadOptions,
+): ReadOptions["skipsEmpty"] {
+  if (isFollower === true || apiVersion >= EMPTY_BATCHES_SINCE) return;
+  return apiVersion < ADJACENT_EMPTY_BATCHES_SINCE ? "adjacent" : "leading";
+}
+
+/** An empty batch, and the header of a truncated one, which clients ignore. `null` for any other records. */
+function paddedIfEmpty(source: RecordSource): Uint8Array | null {
+  if (source.sizeBytes !== BATCH_HEADER_BYTES) return null;
+  const empty = new Uint8Array(BATCH_HEADER_BYTES);
+  source.readInto(empty);
+  if (batchMagic(empty) < 2 || batchRecordCount(empty) > 0) return null;
+  const next = encodeBatch({
+    baseOffset: batchLastOffset(empty) + 1,
+    records: [{ key: null, value: null, timestampMs: 0 }],
+  });
+  return concatBytes([empty, next.subarray(0, BATCH_HEADER_BYTES)]);
 }
 
 function readVisible(
@@ -166,8 +205,7 @@ function readVisible(
     // If the response is full, only the offset is checked.
     upToOffset: isFull ? 0 : visibleEnd,
     withAborted: options.isCommittedOnly,
-    skipsEmpty: options.apiVersion < EMPTY_BATCHES_SINCE &&
-      options.isFollower !== true,
+    skipsEmpty: skipsEmptyFor(options),
     onCold: options.onCold,
     expectsCold: options.expectsCold,
     skipsColdHeaders: options.isFollower,

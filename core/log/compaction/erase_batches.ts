@@ -2,13 +2,15 @@
 //
 // Unlike compaction, it never drops a batch: one without records keeps its header. So the log
 // still has every offset range, which producers' retries, recovery and the comparison of replicas
-// rely on. Transaction markers stay as they are.
+// rely on. That header has no timestamp, so neither the time index nor a search by time finds it.
+// Transaction markers stay as they are.
 
 import {
   batchBaseOffset,
   batchIsControl,
   batchLastOffset,
   batchMagic,
+  NO_TIMESTAMP,
 } from "../../platform/record/batch_header.ts";
 import {
   batchAt,
@@ -62,7 +64,7 @@ export function eraseBatches(
       erased: erased.offsets,
     });
     if (!isValid) throw reader.fault("its records are corrupt");
-    if (kept.count === 0) writeEmpty(reader, output);
+    if (kept.count === 0) writeEmpty(reader, output, NO_TIMESTAMP);
     else writeKept(reader, kept, output, null);
   }
   return { bytes: output.take(chunk.bytes.buffer), erasedCount };

@@ -21,9 +21,14 @@ import type { BatchReader } from "./batch_reader.ts";
 import type { CleanedBatches } from "./cleaned_batches.ts";
 import type { KeptRecords } from "./kept_records.ts";
 
-/** Writes only the header of the reader's batch. */
-export function writeEmpty(reader: BatchReader, output: CleanedBatches): void {
+/** Writes only the header of the reader's batch. @param maxTimestampMs By default, it keeps its own. */
+export function writeEmpty(
+  reader: BatchReader,
+  output: CleanedBatches,
+  maxTimestampMs?: Int64,
+): void {
   const fields = fieldsOf(reader, 0);
+  fields.maxTimestampMs = maxTimestampMs ?? fields.maxTimestampMs;
   fields.baseTimestampMs = NO_TIMESTAMP;
   fields.attributes &= ~(COMPRESSION_MASK | DELETE_HORIZON_FLAG);
   output.build(fields, NO_BYTES);

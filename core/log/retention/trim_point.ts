@@ -1,6 +1,7 @@
 // Finds where a log's first segment can be trimmed. It only reads, so the trimmer calls it on the
 // log as it is, and a preview on the log as it would be.
 
+import { isEmptyBatch } from "../empty_batches.ts";
 import { findFirstIndex } from "../../platform/base/binary_search.ts";
 import type { LogLookups } from "../log_lookups.ts";
 import type { Segment } from "../segment/segment.ts";
@@ -97,7 +98,10 @@ function expiredOffset(log: TrimView, nowMs: number): number {
   }
   const expiredMs = nowMs - config["retention.ms"];
   const firstMs = first.firstTimestampMs ?? -1;
-  if (config["retention.ms"] >= 0 && firstMs >= 0 && firstMs < expiredMs) {
+  if (
+    config["retention.ms"] >= 0 && firstMs < expiredMs &&
+    (firstMs >= 0 || hasTimestamp(first, first.baseOffset))
+  ) {
     const retained = log.lookups.offsetForTimestamp(
       expiredMs,
       log.logStartOffset,
@@ -116,10 +120,14 @@ function expiredOffset(log: TrimView, nowMs: number): number {
   );
 }
 
+/** An erased batch has lost its timestamp, and counts if its segment has any. */
 function hasTimestamp(segment: Segment, offset: number): boolean {
-  const batch = segment.find(offset);
-  return batch !== null &&
-    (segment.scan(batch.position).next()?.maxTimestampMs ?? -1) >= 0;
+  const found = segment.find(offset);
+  const batch = found && segment.scan(found.position).next();
+  if (batch === null) return false;
+  return isEmptyBatch(batch)
+    ? segment.largestTimestamp.timestampMs >= 0
+    : batch.maxTimestampMs >= 0;
 }
 
 /** The header of a compressed message set in format 0 or 1 does not show its first offset. */

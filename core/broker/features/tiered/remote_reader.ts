@@ -15,6 +15,7 @@ import {
   NO_BATCHES,
   type ReadOptions,
 } from "../../../log/log_slice.ts";
+import { withoutEmpty } from "../../../log/empty_batches.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import {
   readMessages,
@@ -127,7 +128,11 @@ export class RemoteReader {
         endOf(run, log),
         options.upToOffset,
       );
-      const bytes = trimBatches(block.bytes, from, end);
+      const bytes = withoutEmpty(
+        trimBatches(block.bytes, from, end),
+        options,
+        end >= options.upToOffset,
+      );
       if (bytes.length > 0) {
         return readOf(this.#cache, run, bytes, [from, end], options);
       }
