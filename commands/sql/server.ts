@@ -230,6 +230,7 @@ async function follow(context: CommandContext, engine: Engine): Promise<void> {
     try {
       await untilInterrupted(context, pause.promise);
       await engine.catchUp();
+      await engine.tables.dropErased();
       said = "";
     } catch (error) {
       if (context.interrupted.aborted) return cancel();

@@ -4,6 +4,7 @@
 // have erased records if the epoch is different later, or while an erasure is in progress.
 
 import { RETRY_BACKOFF_MS } from "../platform/base/backoff.ts";
+import { sum } from "../platform/base/sum.ts";
 import { sleep } from "../platform/host/host.ts";
 import { exchange } from "../platform/rpc/exchange.ts";
 import { ErrorCode, KafkaError } from "../platform/wire/kafka/errors.ts";
@@ -16,6 +17,9 @@ import type { Cluster } from "./cluster.ts";
 import type { Span } from "./topic_lookups.ts";
 
 const DESCRIBE = exchange(describeErasuresRequest, describeErasuresResponse);
+
+/** How often stream applications and SQL servers look for an erasure. */
+export const ERASURE_POLL_MS = 1000;
 
 export type PartitionErasures = Infer<
   typeof describeErasuresResponse
@@ -41,6 +45,16 @@ export class Erasures {
   /** True until an erasure has succeeded: an interrupted one stays in progress until it is repeated. */
   isInProgress(topicId: string, partition: number): boolean {
     return this.epochOf(topicId, partition) % 2 === 1;
+  }
+
+  /** How many erasures have finished: by default in all topics, and in all their partitions. */
+  finishedCount(topics?: readonly string[], partition?: number): number {
+    return sum(
+      this.partitions.filter((each) =>
+        (topics?.includes(each.topic) ?? true) &&
+        each.partition === (partition ?? each.partition)
+      ).map(({ epoch }) => epoch >> 1),
+    );
   }
 
   /**

@@ -25,6 +25,8 @@ export interface Database {
   /** Changes entries of a table in order, and creates the table if it is missing. */
   write(table: string, changes: readonly EntryChange[]): void;
   commit(): void;
+  /** Commits, and rewrites the files, so that they have no byte of what was deleted. */
+  vacuum(): void;
   close(): void;
 }
 

@@ -11,6 +11,7 @@ import type {
   TopicListing,
 } from "../../client/admin/types.ts";
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
+import { describeErasures, type Erasures } from "../../client/erasures.ts";
 import type { IsolationLevel } from "../../client/list_offsets.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
@@ -118,6 +119,12 @@ export class SqlTopics implements UserCluster {
     if (error === null) return topicId;
     if (error.errorName === "UNKNOWN_TOPIC_OR_PARTITION") return null;
     throw error;
+  }
+
+  erasures(topics: readonly string[]): Promise<Erasures> {
+    return this.#lookUp(() =>
+      describeErasures(this.admin.cluster, topics, { isCached: true })
+    );
   }
 
   /**

@@ -207,6 +207,14 @@ class SqliteDatabase implements Database {
     this.#isChanging = false;
   }
 
+  vacuum(): void {
+    this.commit();
+    guarded(
+      this.#path,
+      () => this.#db.exec("VACUUM; PRAGMA wal_checkpoint(TRUNCATE)"),
+    );
+  }
+
   close(): void {
     this.#db.close();
   }

@@ -1,5 +1,6 @@
 // A cluster as SQL works on it, with the permissions of one user.
 
+import type { Erasures } from "../../../client/erasures.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import type { ResultRecord } from "../engine/record_writer.ts";
 
@@ -49,6 +50,8 @@ export interface SqlCluster {
   list(): Promise<readonly ListedTopic[]>;
   /** Changes when the topic is recreated; `null` if it does not exist. */
   topicId(topic: string): Promise<string | null>;
+  /** The finished erasures of these topics. */
+  erasures(topics: readonly string[]): Promise<Erasures>;
   /** `null` if they cannot be read, as without the DescribeConfigs permission. */
   configs(topic: string): Promise<TopicConfigs | null>;
   /** The settings that a new topic would have, as far as the brokers report them. */

@@ -13,6 +13,7 @@ import type { Scope } from "../plan/scope.ts";
 import type { Source } from "../plan/source.ts";
 import { groupRow, groupSerde } from "../topology/groups.ts";
 import { NEUTRAL, neutralKeyForm } from "../topology/joins.ts";
+import { KeyForm } from "../topology/keys.ts";
 
 /** A tombstone has only the store's key, whose schema may be gone. This table has a state with its columns. */
 const SESSION_KEYS = "session keys";
@@ -52,6 +53,7 @@ export function changelogReader(
     compileTyped(expression, scope).f
   );
   const write = recordWriter(withPlainFormats(sink));
+  const storeKeys = new KeyForm(group.keys, sink.key);
   const isSession = group.window?.kind === "SESSION";
   const windowOf = (key: Uint8Array) => {
     if (group.window === null) return null;
@@ -67,11 +69,13 @@ export function changelogReader(
     ) {
       database.write(SESSION_KEYS, [[window!.key, value]]);
     }
-    // Only sessions are ever deleted, when they merge.
+    // A query deletes sessions when they merge. Any other tombstone is from an erasure.
     const bytes = value ??
       (isSession ? database.get(SESSION_KEYS, window!.key) : null);
-    if (bytes === null) return null;
-    const row = groupRow(group, serde.decode(bytes, ""), window ?? key!);
+    if (bytes === null && isSession) return null;
+    const row = bytes === null
+      ? storeKeys.columnsOf(window?.key ?? key!)
+      : groupRow(group, serde.decode(bytes, ""), window ?? key!);
     const isPresent = value !== null &&
       (having === null || having(row) === true);
     const record = write({

@@ -2,11 +2,13 @@
 // It is filled on first use from the topic of its query's state, or else from the table's
 // own. It catches up to the topic's end before each response, so every server serves all keys.
 //
-// The store is discarded and rebuilt if the topic was recreated, and for four other reasons:
+// The store is discarded and rebuilt if the topic was recreated, if records of it were erased,
+// and for four other reasons:
 //
 //   before a read   `#wasInterrupted`, `#wasIdleTooLong`
 //   after a read    `#mayLackDeletions`, `#isOutdatedFile`
 
+import type { Erasures } from "../../../client/erasures.ts";
 import { NO_TOPIC_ID } from "../../../client/metadata.ts";
 import {
   bytesEqual,
@@ -15,6 +17,7 @@ import {
   encodeHex,
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
+import { ignore } from "../../../platform/base/ignore.ts";
 import { Serial } from "../../../platform/base/serial.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { giveWay, HostError } from "../../../platform/host/host.ts";
@@ -31,6 +34,7 @@ import { isFramed } from "../formats/registry.ts";
 import type { Scope } from "../plan/scope.ts";
 import type { Source } from "../plan/source.ts";
 import type { Schemas } from "../registry/schemas.ts";
+import { SqlError } from "../sql_error.ts";
 import { NEUTRAL } from "../topology/joins.ts";
 import { KeyForm, keyFormOf } from "../topology/keys.ts";
 import type { Row } from "../../values/sql_type.ts";
@@ -58,6 +62,8 @@ interface Progress {
   /** By partition: the time of its newest window, from which the others expire. */
   readonly newestMs: Record<number, number>;
   readonly caughtUpAtMs: number;
+  /** The erasures that had finished in the topic before the first read; missing for none. */
+  readonly erasureCount?: number;
 }
 
 /** What one catch-up needs, and what it finds. */
@@ -73,7 +79,9 @@ function noProgress(): Progress {
 }
 
 export class TableStore {
-  readonly #topic: string;
+  readonly topic: string;
+  /** Increases whenever the store is emptied. */
+  #clearCount = 0;
   #database!: Database;
   readonly #turns = new Serial();
   readonly #form: KeyForm;
@@ -82,6 +90,7 @@ export class TableStore {
   /** A key moves to another partition when its schema id changes. Tombstones are then kept too. */
   readonly #keysMove: boolean;
   #progress = noProgress();
+  #erasureCount = 0;
   /** Whether the file is from an earlier run, and has yet to be compared with the topic. */
   #isUnchecked = false;
   /** The topic's log start offsets after a restart. Retention has deleted the rows before them. */
@@ -97,7 +106,7 @@ export class TableStore {
     readonly world: ServerWorld,
     readonly path: string,
   ) {
-    this.#topic = state?.topic ?? source.topic;
+    this.topic = state?.topic ?? source.topic;
     this.#configs = new RecentValues<TopicConfigs | null>(world.clock, null);
     try {
       this.#open();
@@ -125,10 +134,12 @@ export class TableStore {
     this.#progress = saved === null
       ? noProgress()
       : JSON.parse(decodeUtf8(saved));
+    this.#erasureCount = this.#progress.erasureCount ?? this.#erasureCount;
     this.#startOffsets = [];
   }
 
   #clear(): void {
+    this.#clearCount++;
     this.#database?.close();
     this.world.databases.remove(this.path);
     this.#open();
@@ -153,24 +164,43 @@ export class TableStore {
       this.#readChangelog ??= changelogReader(this.state.query, read.scope);
     }
     if (this.#wasInterrupted() || this.#wasIdleTooLong()) this.#clear();
+    const counting = this.world.cluster.erasures([this.topic])
+      .then((erasures) => erasures.finishedCount([this.topic]));
+    counting.catch(ignore);
+    // Only a first read must wait for the count.
+    if (this.#progress.position === null) this.#erasureCount = await counting;
     const before = this.#progress;
     const hasGap = await this.#readOn(read);
+    const erasureCount = await counting;
     if (
+      erasureCount !== this.#erasureCount ||
       await this.#mayLackDeletions(before, hasGap, read) ||
       await this.#isOutdatedFile(read)
     ) {
       this.#clear();
+      this.#erasureCount = erasureCount;
       await this.#readOn(read);
     }
+  }
+
+  /** Empties the store if it is from before an erasure. The next query fills it again. */
+  dropErased(erasures: Erasures): Promise<void> {
+    const erasureCount = erasures.finishedCount([this.topic]);
+    if (erasureCount <= this.#erasureCount) return Promise.resolve();
+    return this.#turns.run(() => {
+      if (erasureCount <= this.#erasureCount) return;
+      this.#clear();
+      this.#erasureCount = erasureCount;
+    });
   }
 
   /** A query creates its topics when it first runs. */
   async #awaitsTopic(): Promise<boolean> {
     return this.state !== null && this.#progress.position === null &&
-      await this.world.cluster.topicId(this.#topic) === null;
+      await this.world.cluster.topicId(this.topic) === null;
   }
 
-  /** Only sessions are ever deleted from a changelog. */
+  /** A query deletes only sessions from its changelog. An erasure has its own count. */
   get #hasTombstones(): boolean {
     return this.state?.kind !== "changelog" ||
       this.source.window?.kind === "SESSION";
@@ -207,8 +237,8 @@ export class TableStore {
 
   async #tombstoneRetentionMs(): Promise<number> {
     const configs = await this.#configs.get(
-      this.#topic,
-      () => this.world.cluster.configs(this.#topic),
+      this.topic,
+      () => this.world.cluster.configs(this.topic),
     );
     // Without the DescribeConfigs permission, a restart is the remedy.
     if (configs === null) return this.#isUnchecked ? 0 : IDLE_MAX_MS;
@@ -218,7 +248,7 @@ export class TableStore {
   /** Whether the last offsets of a partition have no record. Each such gap counts once. */
   async #endsInGap(read: Read): Promise<boolean> {
     const known = this.#checkedEnds;
-    const ends = await this.world.cluster.offsets(this.#topic, "latest");
+    const ends = await this.world.cluster.offsets(this.topic, "latest");
     const hasGap = await this.#readOn(read);
     const { next } = this.#progress.position!;
     this.#checkedEnds = ends;
@@ -234,8 +264,8 @@ export class TableStore {
     const { cluster } = this.world;
     const { position, firstOffsets } = this.#progress;
     const { topicId, next } = position!;
-    const starts = await cluster.offsets(this.#topic, "earliest");
-    const ends = await cluster.offsets(this.#topic, "latest");
+    const starts = await cluster.offsets(this.topic, "earliest");
+    const ends = await cluster.offsets(this.topic, "latest");
     this.#isUnchecked = false;
     this.#startOffsets = starts;
     const countUpTo = (offsets: readonly number[]): number =>
@@ -257,7 +287,7 @@ export class TableStore {
     const startMs = clock.wallMs();
     const tail = new TopicTail(
       cluster,
-      this.#topic,
+      this.topic,
       () => this.#clear(),
       this.#progress.position,
     );
@@ -288,6 +318,7 @@ export class TableStore {
       ...this.#progress,
       position: tail.position,
       caughtUpAtMs: startMs,
+      erasureCount: this.#erasureCount,
     };
     const isSaved = !hasRead && startMs - this.#progress.caughtUpAtMs < SAVE_MS;
     if (isSaved) return hasGap;
@@ -338,7 +369,7 @@ export class TableStore {
     keys: readonly Row[] | null,
     retentionMs: number,
   ): Generator<TopicRecord[]> {
-    const partitions = this.#partitions;
+    const partitions = this.#partitions, clearCount = this.#clearCount;
     const wanted = keys &&
       new Map(
         keys.map((key) => this.#plain.encode(key)).map((
@@ -347,7 +378,14 @@ export class TableStore {
       );
     for (const key of wanted?.values() ?? [null]) {
       for (const partition of partitions) {
-        yield* this.#pages(partition, key, retentionMs);
+        for (const page of this.#pages(partition, key, retentionMs)) {
+          if (this.#clearCount !== clearCount) {
+            throw new SqlError(
+              `the store of ${this.source.name} is being rebuilt; repeat the query`,
+            );
+          }
+          yield page;
+        }
       }
     }
   }

@@ -64,25 +64,28 @@ export class TableStores {
     scope: Scope,
     offline: Set<string>,
   ): Promise<Input> {
-    const { state } = stored, name = this.#fileOf(stored);
+    const { state } = stored;
     const retentionMs = state === null
       ? Infinity
       : await this.#world.runner.retentionMs(state);
-    const store = this.#stores.get(name) ??
-      new TableStore(
-        storedSource(stored),
-        state,
-        this.#world,
-        `${this.#directory}/${name}`,
-      );
-    this.#stores.set(name, store);
+    const store = this.#open(stored);
     for (const partition of await store.catchUp(this.#schemas, scope)) {
       offline.add(partition);
     }
     return inputOf(store.records(keys, retentionMs));
   }
 
-  /** Removes the stores of all other tables, and the temporary files that a crash has left. */
+  /** Empties the stores that are from before an erasure, also if no query has read them since the start. */
+  async dropErased(): Promise<void> {
+    const stores = [...this.#stores.values()];
+    if (stores.length === 0) return;
+    const erasures = await this.#world.cluster.erasures(
+      stores.map(({ topic }) => topic),
+    );
+    await Promise.all(stores.map((store) => store.dropErased(erasures)));
+  }
+
+  /** Opens the files of these tables, and removes the stores of all other tables, and the temporary files that a crash has left. */
   async keep(tables: readonly StoredTable[]): Promise<void> {
     const { databases } = this.#world;
     const wanted = new Set(tables.map((table) => this.#fileOf(table)));
@@ -98,11 +101,28 @@ export class TableStores {
       }
       databases.remove(`${this.#directory}/${name}`);
     }
+    const files = new Set(databases.list(this.#directory));
+    for (const table of tables) {
+      if (files.has(this.#fileOf(table))) this.#open(table);
+    }
   }
 
   async close(): Promise<void> {
     for (const store of this.#stores.values()) await store.close();
     this.#stores.clear();
+  }
+
+  #open(stored: StoredTable): TableStore {
+    const name = this.#fileOf(stored);
+    const store = this.#stores.get(name) ??
+      new TableStore(
+        storedSource(stored),
+        stored.state,
+        this.#world,
+        `${this.#directory}/${name}`,
+      );
+    this.#stores.set(name, store);
+    return store;
   }
 
   /** TERMINATE deletes the state, and leaves the table with its output topic. */

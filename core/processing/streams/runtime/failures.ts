@@ -26,6 +26,14 @@ export class GlobalTopicRecreated extends Error {
   }
 }
 
+/** A global table may hold erased records. The next run loads the table again. */
+export class GlobalRecordsErased extends Error {
+  override readonly name = "GlobalRecordsErased";
+  constructor() {
+    super("Records of a global table were erased");
+  }
+}
+
 /** The group has rebalanced, or the transaction coordinator has ended the transaction. */
 const OF_LOST_PLACE: ReadonlySet<string> = new Set([
   "GROUP_ID_NOT_FOUND",

@@ -21,6 +21,7 @@ import {
   type DecodePreparer,
   decodePreparer,
 } from "../topology/prepare_serdes.ts";
+import type { ErasureWatch } from "./erasure_watch.ts";
 import { GlobalTopicRecreated } from "./failures.ts";
 import { topicIds } from "./internal_topics.ts";
 import type { StreamsSettings } from "./settings.ts";
@@ -33,6 +34,7 @@ export interface GlobalTablesParts {
   readonly settings: StreamsSettings;
   readonly plan: TopologyPlan;
   readonly instance: InstanceState;
+  readonly erasures: ErasureWatch;
   readonly taskHost: Omit<TaskHost, "stores">;
   readonly onFailure: (error: Error) => void;
 }
@@ -49,6 +51,8 @@ interface Feed extends Place {
 export class GlobalTables {
   /** `null` until they are loaded. */
   state: GlobalState | null = null;
+  /** See `ErasureWatch`. */
+  erasureCount = 0;
   readonly #parts: GlobalTablesParts;
   readonly #consumer: Consumer;
   readonly #prepareDecode: DecodePreparer;
@@ -69,9 +73,11 @@ export class GlobalTables {
 
   /** Reads up to the current end, then keeps reading in the background. */
   async load(): Promise<void> {
-    const { plan, taskHost, onFailure } = this.#parts;
+    const { plan, taskHost, erasures, onFailure } = this.#parts;
     const consumer = this.#consumer;
     const feeds = this.#feeds = await this.#findFeeds();
+    await erasures.refresh([]);
+    this.erasureCount = erasures.globalCount;
     if (this.#isClosed) return;
     const file = this.#file = this.#openFile();
     const memory = new MemoryTables();
@@ -136,7 +142,7 @@ export class GlobalTables {
     });
   }
 
-  /** Starts with an empty file if a topic has been recreated. */
+  /** Starts with an empty file if a topic has been recreated, or records were erased. */
   #openFile(): TaskState {
     const { instance, plan } = this.#parts;
     const stores = plan.globalTables.map(({ store }) => store);
@@ -146,9 +152,12 @@ export class GlobalTables {
       return known === null ||
         known.topicId === topicId && known.offset <= endOffset;
     });
-    if (fits) return file;
+    if (fits && file.erasureCount === this.erasureCount) return file;
     file.close();
     instance.remove("global");
+    if (this.erasureCount > 0) {
+      instance.dropErased("global", this.erasureCount, []);
+    }
     return instance.openFor("global", stores);
   }
 

@@ -21,12 +21,10 @@ import { MetadataKey } from "../task/event_times.ts";
 import { createTask } from "../task/task.ts";
 import type { GlobalState, Task } from "../task/task_api.ts";
 import type { InputRecord, TaskHost } from "../task/task_host.ts";
-import {
-  clusterTopicName,
-  internalTopicName,
-  type StorePlan,
-} from "../topology/plan.ts";
+import { clusterTopicName, type StorePlan } from "../topology/plan.ts";
 import { OffsetSum } from "./assignment/group_messages.ts";
+import { changelogTopicOf } from "./assignment/subscription.ts";
+import { erasureKeysOf } from "./erasure_watch.ts";
 import type { Outbox } from "./outbox.ts";
 import { partsOf, type TaskName } from "./task_name.ts";
 import { FILTERED_MS, FilterTime } from "./watermarks/filter_time.ts";
@@ -88,7 +86,11 @@ export class LocalTask {
   readonly pausedTopics = new Set<string>();
   /** Whether some of the state exists only on disk. */
   readonly isOnlyHere: boolean;
+  /** See `ErasureWatch`; `null` for a task without a file that has not begun to restore. */
+  erasureCount: number | null;
   readonly #state: TaskState | null;
+  /** What its commits tell `kq topic erase`. */
+  readonly #erasureKeys: readonly string[];
   readonly #nowMs: () => number;
   #stateCommittedMs: number;
   /** `null` outside a pipeline. */
@@ -115,6 +117,8 @@ export class LocalTask {
     this.partition = partition;
     this.role = parts.roleOf(subtopology);
     this.#state = state;
+    this.erasureCount = state?.erasureCount ?? null;
+    this.#erasureKeys = erasureKeysOf(part, plan);
     this.#nowMs = nowMs;
     this.#stateCommittedMs = nowMs();
     this.isOnlyHere = stores.some((store) =>
@@ -138,12 +142,7 @@ export class LocalTask {
     this.changelogs = stores.flatMap((store) => {
       const { changelog, isPersistent } = store;
       if (changelog === null) return [];
-      const { applicationId } = host;
-      const isOutside = changelog.isSource &&
-        !plan.repartitions.has(changelog.topic);
-      const topic = isOutside
-        ? changelog.topic
-        : internalTopicName(applicationId, changelog.topic);
+      const topic = changelogTopicOf(changelog, plan, host.applicationId);
       const known = isPersistent ? state!.progress(topic) : null;
       const { offset: nextOffset = null, topicId = "" } = known ?? {};
       return [{ store, topic, partition, nextOffset, endOffset: 0, topicId }];
@@ -215,6 +214,11 @@ export class LocalTask {
   offsetsToCommit(consumer: GroupConsumer): OffsetToCommit[] {
     const { engine, partition, role: { hasWatermark, isUpstream } } = this;
     const emitted = new Map(engine.emitted());
+    // A task resumes with the keys of its last commit, which may be another program's.
+    for (const key of emitted.keys()) {
+      if (key.startsWith(MetadataKey.writes)) emitted.delete(key);
+    }
+    for (const key of this.#erasureKeys) emitted.set(key, 1);
     const isTracked = hasWatermark || isUpstream;
     if (isTracked) {
       emitted.set(MetadataKey.streamTime, engine.streamTimeMs).set(

@@ -15,11 +15,12 @@ import { LocalTask, type LocalTaskParts } from "./local_task.ts";
 import type { Restorer } from "./restorer.ts";
 import type { GivenWork } from "./assignment/streams_assignor.ts";
 import { TaskBeginnings, type TaskBeginningsParts } from "./task_beginnings.ts";
-import type { TaskName } from "./task_name.ts";
+import { partsOf, type TaskName } from "./task_name.ts";
 import type { Place } from "./work_plan.ts";
 
 export interface LocalTasksParts
-  extends Pick<TaskBeginningsParts, "plan" | "admin" | "settings"> {
+  extends
+    Pick<TaskBeginningsParts, "plan" | "admin" | "settings" | "erasures"> {
   readonly plan: TopologyPlan;
   readonly roleOf: LocalTaskParts["roleOf"];
   readonly taskHost: Omit<TaskHost, "stores">;
@@ -52,6 +53,7 @@ export class LocalTasks {
       ...parts,
       isHere: (task) => this.#tasks.get(task.name) === task,
       renew: (task, warning) => this.#renew(task, warning),
+      dropErased: (task) => this.#withoutErased(task),
     });
   }
 
@@ -144,6 +146,28 @@ export class LocalTasks {
     this.#beginnings.begin(begun, copies).catch(onFailure);
   }
 
+  /** Restores the tasks again whose state or buffered input is from before an erasure; their work is committed. */
+  dropErased(): void {
+    const { erasures, consumer, onFailure } = this.#parts;
+    for (const name of this.#dormant.erased((name) => erasures.count(name))) {
+      this.#emptyFile(name);
+      this.#dormant.add(name);
+    }
+    const renewed = this.all
+      .filter(({ name, erasureCount }) =>
+        erasureCount !== null && erasureCount < erasures.count(name)
+      ).map((task) => {
+        // A store without a changelog must not lose its last changes.
+        if (task.isRunning && task.isOnlyHere) task.commitState();
+        return this.#withoutErased(task);
+      });
+    if (renewed.length === 0) return;
+    const active = renewed.filter(({ inputs }) => inputs !== null);
+    const copies = renewed.filter(({ inputs }) => inputs === null);
+    consumer.pause(active.flatMap((task) => task.inputs!));
+    this.#beginnings.begin(active, copies).catch(onFailure);
+  }
+
   /** Buffers records that were fetched for a task. */
   add({ topic, partition, records }: RecordChunk): void {
     this.#byInput.get(partitionKey({ topic, partition }))
@@ -227,7 +251,7 @@ export class LocalTasks {
   }
 
   #renew(task: LocalTask, warning: string | null): LocalTask {
-    const { name, inputs } = task;
+    const { name } = task;
     this.#close(task);
     const { instance, onWarning } = this.#parts;
     if (warning === null) instance.remove(name);
@@ -239,6 +263,25 @@ export class LocalTasks {
         : "";
       onWarning(warning + kept);
     }
+    // The new file must not seem older than the erasures so far.
+    if (task.isKept && task.erasureCount! > 0) this.#emptyFile(name);
+    return this.#reopen(task);
+  }
+
+  #withoutErased(task: LocalTask): LocalTask {
+    this.#close(task);
+    if (task.isKept) this.#emptyFile(task.name);
+    return this.#reopen(task);
+  }
+
+  #emptyFile(name: TaskName): void {
+    const { plan, instance, erasures } = this.#parts;
+    const { subtopology } = partsOf(name);
+    const { stores } = plan.subtopologies.find(({ id }) => id === subtopology)!;
+    instance.dropErased(name, erasures.count(name), stores);
+  }
+
+  #reopen({ name, inputs }: LocalTask): LocalTask {
     const fresh = this.#open(name);
     if (inputs !== null) this.#feed(fresh, inputs);
     this.#shareCache();

@@ -19,7 +19,12 @@ import { InstanceMeters } from "../metrics/instance_meters.ts";
 import type { StreamsMetric } from "../metrics/meters.ts";
 import { InstanceState } from "../state/instance_state.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
-import { GlobalTopicRecreated, isLossOfPlace, isOutage } from "./failures.ts";
+import {
+  GlobalRecordsErased,
+  GlobalTopicRecreated,
+  isLossOfPlace,
+  isOutage,
+} from "./failures.ts";
 import type { Decision, Hooks, StreamsState } from "./hooks.ts";
 import { claimName } from "./assignment/member_name.ts";
 import { storeView } from "./store_view.ts";
@@ -288,7 +293,10 @@ export class Streams {
 
   #decide(error: Error): Decision {
     this.#backoff = RECOVERY_BACKOFF;
-    if (error instanceof GlobalTopicRecreated) return "restart";
+    if (
+      error instanceof GlobalTopicRecreated ||
+      error instanceof GlobalRecordsErased
+    ) return "restart";
     if (isLossOfPlace(error) || isOutage(error) && this.#mayWait()) {
       return "restart";
     }

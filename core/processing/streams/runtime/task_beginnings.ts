@@ -7,6 +7,7 @@ import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { OffsetAt } from "../../../client/list_offsets.ts";
 import { partitionKey } from "../../../client/metadata.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
+import type { ErasureWatch } from "./erasure_watch.ts";
 import { topicIds } from "./internal_topics.ts";
 import type { LocalTask } from "./local_task.ts";
 import { resetOf } from "./resets.ts";
@@ -21,6 +22,9 @@ export interface TaskBeginningsParts {
   readonly consumer: GroupConsumer;
   readonly admin: Admin;
   readonly restorer: Restorer;
+  readonly erasures: ErasureWatch;
+  /** Gives a task a state without what its changelogs can restore. */
+  readonly dropErased: (task: LocalTask) => LocalTask;
   /** False once a task has been revoked. */
   readonly isHere: (task: LocalTask) => boolean;
   /**
@@ -57,7 +61,7 @@ export class TaskBeginnings {
     tasks: readonly LocalTask[],
     copies: readonly LocalTask[],
   ): Promise<void> {
-    const { admin, consumer, restorer, isHere } = this.#parts;
+    const { admin, consumer, restorer, erasures, isHere } = this.#parts;
     // Fetch the committed offsets first, which waits for open transactions: their
     // changelog writes then precede the end offsets that are fetched next.
     const inputs = tasks.flatMap((task) => task.inputs!);
@@ -67,10 +71,10 @@ export class TaskBeginnings {
     for (const { error } of committed) if (error !== null) throw error;
     const all = [...tasks, ...copies];
     const ends = await this.#endsOf(all, committed);
-    const ids = await topicIds(
-      admin.cluster,
-      all.flatMap((task) => task.changelogs),
-    );
+    const [ids] = await Promise.all([
+      topicIds(admin.cluster, all.flatMap((task) => task.changelogs)),
+      all.length > 0 && erasures.refresh([]),
+    ]);
     const starts = await this.#withFirstOffsets(committed);
     for (const copy of copies) {
       // The standby may have become the active task meanwhile.
@@ -173,10 +177,14 @@ export class TaskBeginnings {
 
   /** Returns a task whose state its changelogs can continue: a new one if they cannot. */
   #sound(
-    given: LocalTask,
+    opened: LocalTask,
     ends: ReadonlyMap<string, number>,
     ids: ReadonlyMap<string, string>,
   ): LocalTask {
+    const erasureCount = this.#parts.erasures.count(opened.name);
+    const given = (opened.erasureCount ?? erasureCount) === erasureCount
+      ? opened
+      : this.#parts.dropErased(opened);
     const idOf = (topic: string) => ids.get(topic) ?? "";
     const stale = given.changelogs.filter((changelog) => {
       const { topic, topicId, nextOffset } = changelog;
@@ -194,6 +202,7 @@ export class TaskBeginnings {
     for (const changelog of task.changelogs) {
       changelog.topicId = idOf(changelog.topic);
     }
+    task.erasureCount = erasureCount;
     return task;
   }
 }

@@ -24,8 +24,9 @@ import { Clients, type ClientsParts } from "./clients.ts";
 import { BACKLOG_RECORDS, CommitTimes } from "./commit_times.ts";
 import { Committer } from "./committer.ts";
 import { DropWarnings } from "./drop_warnings.ts";
+import { ErasureWatch } from "./erasure_watch.ts";
 import { initTransactions } from "./exactly_once.ts";
-import { LostPlace } from "./failures.ts";
+import { GlobalRecordsErased, LostPlace } from "./failures.ts";
 import { GlobalTables } from "./global_tables.ts";
 import type { HostPartitions } from "./assignment/group_messages.ts";
 import type { Hooks } from "./hooks.ts";
@@ -83,6 +84,7 @@ export class Worker {
   readonly #tasks: LocalTasks;
   readonly #globals: GlobalTables | null;
   readonly #purge: Purge;
+  readonly #erasures: ErasureWatch;
   readonly #watermarks: Watermarks;
   readonly #tableLoads: TableLoads;
   readonly #drops: DropWarnings;
@@ -143,7 +145,17 @@ export class Worker {
       lagOf: (topic, partition) => consumer.lag({ topic, partition }),
     });
     const onFailure = (error: Error) => this.#fail(error);
-    const shared = { ...parts, taskHost: this.#taskHost(), onFailure };
+    const erasures = this.#erasures = new ErasureWatch(
+      admin.cluster,
+      plan,
+      settings.applicationId,
+    );
+    const shared = {
+      ...parts,
+      taskHost: this.#taskHost(),
+      erasures,
+      onFailure,
+    };
     this.#globals = plan.globalTables.length === 0
       ? null
       : new GlobalTables(shared);
@@ -290,8 +302,27 @@ export class Worker {
     for (const resolve of requests) resolve();
     this.#drops.run(nowMs);
     this.#purge.run(nowMs);
+    this.#erasures.run(
+      nowMs,
+      () =>
+        this.#tasks.running.flatMap(({ inputs }) =>
+          inputs!.map(({ topic }) => topic)
+        ),
+    );
+    if (this.#erasures.hasNews) await inPassing(this.#dropErased());
     this.#rejoinWhenDue();
     await this.#poll(isBusy);
+  }
+
+  /** It commits first: a rollback would repeat the other keys' records under at_least_once. */
+  async #dropErased(): Promise<void> {
+    await this.#commit();
+    this.#erasures.markHandled();
+    this.#tasks.dropErased();
+    if ((this.#globals?.erasureCount ?? 0) < this.#erasures.globalCount) {
+      this.#tasks.keep();
+      throw new GlobalRecordsErased();
+    }
   }
 
   async #poll(isBusy: boolean): Promise<void> {

@@ -9,6 +9,7 @@ import type { InstanceState } from "./instance_state.ts";
 
 interface Dormant {
   readonly offsetSum: number;
+  readonly erasureCount: number;
   readonly sinceMs: number;
 }
 
@@ -29,12 +30,19 @@ export class DormantStates {
     return [...this.#states].map(([task, { offsetSum }]) => [task, offsetSum]);
   }
 
+  /** The tasks whose state is from before an erasure. */
+  erased(countOf: (task: TaskName) => number): TaskName[] {
+    return [...this.#states].flatMap(([task, { erasureCount }]) =>
+      erasureCount < countOf(task) ? [task] : []
+    );
+  }
+
   /** Adds the state of a task that has been closed. */
   add(task: TaskName): void {
     const state = this.#instance.open(task);
-    const offsetSum = state.offsetSum();
+    const offsetSum = state.offsetSum(), { erasureCount } = state;
     state.close();
-    this.#states.set(task, { offsetSum, sinceMs: this.#nowMs() });
+    this.#states.set(task, { offsetSum, erasureCount, sinceMs: this.#nowMs() });
   }
 
   /** Called when a task is assigned here again. */

@@ -124,6 +124,36 @@ export class InstanceState {
     return this.openFor(task, stores);
   }
 
+  /** Empties the state of a task, which is not open, after an erasure. It warns of what it must keep. */
+  dropErased(
+    task: StateName,
+    erasureCount: number,
+    stores: readonly StorePlan[],
+  ): void {
+    const unlogged = stores.filter(({ changelog }) => changelog === null);
+    const state = this.open(task);
+    try {
+      for (
+        const store of state.dropErased(
+          erasureCount,
+          unlogged.map(({ name }) => name),
+        )
+      ) {
+        this.#parts.onWarning(
+          `Records of task ${task} were erased, but its store ${store} has no changelog and keeps its entries: delete them in the program`,
+        );
+      }
+    } finally {
+      state.close();
+    }
+    for (const name of this.#databases.list(this.directory)) {
+      if (!name.startsWith(`${task}.set-aside-`)) continue;
+      this.#parts.onWarning(
+        `Records of task ${task} were erased, but ${this.directory}/${name} may still have them: delete that file`,
+      );
+    }
+  }
+
   /** Records which program runs here. @returns Whether a different one ran before. */
   noteProgram(program: string): boolean {
     const known = this.#own.get(TABLE, PROGRAM);

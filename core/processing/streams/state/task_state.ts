@@ -31,6 +31,8 @@ const STORE = "store ";
 const OFFSETS = "offsets";
 /** The table of the markers that identify the file: see state_marks.ts. */
 const MARKS = "marks";
+/** The key of `erasureCount` among the marks. */
+const ERASURES = encodeUtf8("erasures");
 
 /** How far the stores have applied a changelog. */
 export interface Progress {
@@ -102,6 +104,36 @@ export class TaskState implements ByteTables {
       }
     }
     return null;
+  }
+
+  /** How many erasures had finished in its topics before its stores were restored. */
+  get erasureCount(): number {
+    const bytes = this.#database.get(MARKS, ERASURES);
+    return bytes === null ? 0 : Number(decodeUtf8(bytes));
+  }
+
+  /**
+   * Empties its stores, so that they are restored again, and leaves no byte of them in the file.
+   *
+   * @param keptStores The names of the stores that cannot be restored.
+   * @returns Those among them that have tables.
+   */
+  dropErased(erasureCount: number, keptStores: readonly string[]): string[] {
+    const kept = new Set<string>();
+    for (const table of this.names("")) {
+      const store = keptStores.find((name) =>
+        table === name || table === name + AHEAD_SUFFIX ||
+        table.startsWith(`${name}:`)
+      );
+      if (store === undefined) this.drop(table);
+      else kept.add(store);
+    }
+    this.#database.drop(OFFSETS);
+    this.#database.vacuum();
+    // Last, so that a crash repeats the vacuum.
+    this.#database.write(MARKS, [[ERASURES, encodeUtf8(`${erasureCount}`)]]);
+    this.#database.commit();
+    return [...kept];
   }
 
   open(name: string): ByteTable {

@@ -25,6 +25,10 @@ export const MetadataKey = {
   /** With a store's name: see `EarlyWindows`. */
   earlyFrom: "kq:early-from:",
   earlyTo: "kq:early-to:",
+  /** Always present: it tells `kq topic erase` that the application drops erased state. */
+  followsErasures: "kq:erasures",
+  /** With the name of an output topic of the task, which `kq topic erase` lists. */
+  writes: "kq:writes:",
   /** The prefix for each operator that has seen a timestamp beyond the watermark. */
   waiting: "kq:waiting:",
 } as const;

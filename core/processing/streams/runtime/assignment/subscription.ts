@@ -1,6 +1,7 @@
 // The topics that an application reads and writes, by their names on the cluster.
 
 import {
+  type Changelog,
   clusterTopicName,
   internalTopicName,
   type SourceNode,
@@ -49,6 +50,17 @@ export function sourcesOf(
         )
     ),
   );
+}
+
+/** The cluster name of the topic that a store is restored from. */
+export function changelogTopicOf(
+  { topic, isSource }: Changelog,
+  plan: TopologyPlan,
+  applicationId: string,
+): string {
+  return isSource
+    ? clusterTopicName(plan, applicationId, topic)
+    : internalTopicName(applicationId, topic);
 }
 
 /** The topics that a topology writes, as far as their names are fixed. */
