@@ -88,8 +88,6 @@ Deno.test("the manual's erase procedure leaves no byte of a value", async () => 
     await scene.kq("topic erase users --key ada --yes");
     await scene.kq(`topic purge clicks --before @${cutoff} --yes`);
     await copyWithoutAda("orders", ` ${TIERED}`);
-    // 3: dead letters.
-    await scene.kq("topic erase dlq.users --key ada --yes");
     // 2: the trash, logs that are set aside, and backups.
     await scene.kq("topic undelete users --as old");
     await scene.kq("topic delete old --purge --yes");

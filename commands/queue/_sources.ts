@@ -2,10 +2,11 @@
 // its headers, and a redrive reads and writes that source with the operator's permissions.
 
 import { errorText } from "../../core/tools/cli/item_errors.ts";
-import type { DeadLetterSource } from "../../core/tools/queues/dead_letters.ts";
+import {
+  DEAD_LETTER_TOPIC,
+  type DeadLetterSource,
+} from "../../core/tools/queues/dead_letters.ts";
 import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
-
-const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 
 /** What the operator has named on the command line. */
 export interface NamedSources {

@@ -18,7 +18,10 @@ import {
 import { CleanerWorker } from "../../core/log/compaction/cleaner_worker.ts";
 import { keepTail } from "../../core/log/log_recovery/keep_tail.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { sum } from "../../core/platform/base/sum.ts";
+import { splitFetched } from "../../core/client/batches/batch_views.ts";
 import {
+  batchLastOffset,
   decodeBatch,
   encodeBatch,
 } from "../../core/platform/record/record_batch.ts";
@@ -459,7 +462,7 @@ test("no replica erases a match that reaches tiered storage during the question"
 test("it names the other copies, and their commands remove them", async (world) => {
   for (const topic of ["t", "t", "t-old"]) {
     await world.kq(`topic create ${topic}`);
-    await world.kq(`produce ${topic} -k :`, THREE);
+    await world.kq(`produce ${topic} -k :`, topic === "t" ? THREE : "x:y\n");
     await world.kq("backup create --to /backups");
     await world.kq(`topic delete ${topic} --yes`);
   }
@@ -471,12 +474,13 @@ test("it names the other copies, and their commands remove them", async (world) 
   await keepTail(world.host(2), log!, { offset: 0, note: "diverged" });
   await world.kq("backup create --to /backups");
   const { stderr } = await world.attempt(ERASE);
-  match(stderr, /deleted topic t-old in the trash was not searched/);
+  match(stderr, /deleted topic t in the trash was not searched/);
+  doesNotMatch(stderr, /t-old/);
   const next = await world.attempt("backup create --to /backups");
   doesNotMatch(next.stderr, /warning|lost/);
   await world.kq("backup verify --from /backups");
   const lines = [...stderr.matchAll(/(?:with|&&) kq (.*?)(?= &&|\n)/g)];
-  equal(lines.length, 9, stderr);
+  equal(lines.length, 7, stderr);
   doesNotMatch(stderr, /--yes/);
   for (const [, line] of lines) {
     const words = line.replaceAll("'", "");
@@ -487,11 +491,12 @@ test("it names the other copies, and their commands remove them", async (world) 
   equal(await read(world), "0:bob=b,2:eve=e,");
 });
 
-test("a client with Fetch 11 never gets only empty batches before later records", async (world) => {
-  await world.kq("topic create t --replica-assignment 1");
-  for (const line of ["a", SECRET, SECRET]) await world.kq("produce t", line);
-  await world.kq(ERASE);
-  await world.kq("produce t", "b");
+/** The batches of one fetch, each as `LAST_OFFSET:RECORD_COUNT`, and whether a truncated batch follows. */
+async function fetchBatches(
+  world: ErasureWorld,
+  versionMax: number,
+  fetchOffset: number,
+): Promise<string> {
   const { cluster } = createAdmin(world.zk.host, {
     "bootstrap.servers": "b1:9092",
   });
@@ -504,21 +509,87 @@ test("a client with Fetch 11 never gets only empty batches before later records"
   const request = fetchRequestOf({
     sessionId: 0,
     epoch: -1,
-    partitions: [{ ...place, fetchOffset: 1, maxBytes: 1000 }],
+    partitions: [{ ...place, fetchOffset, maxBytes: 1000 }],
     forgotten: [],
   }, { maxWaitMs: 0, maxBytes: 1000, isCommittedOnly: false });
   const { responses } = await cluster.callAny(
     exchange(fetchRequest, fetchResponse),
     request,
-    { deadlineMs: cluster.deadline(), versionMax: 11 },
+    { deadlineMs: cluster.deadline(), versionMax },
   );
   cluster.close();
-  deepEqual(
-    decodeBatch(responses[0].partitions[0].records!).map(({ offset }) =>
-      offset
-    ),
-    [3],
+  const bytes = responses[0].partitions[0].records!;
+  const batches = splitFetched(bytes);
+  const isCut = sum(batches.map(({ length }) => length)) < bytes.length;
+  return batches.map((batch) =>
+    `${batchLastOffset(batch)}:${decodeBatch(batch).length}`
+  ).join(" ") + (isCut ? " cut" : "");
+}
+
+test("old clients get no batches without records that they cannot read past", async (world) => {
+  await world.kq("topic create t --replica-assignment 1");
+  for (const line of ["a", SECRET, SECRET, SECRET, "b", SECRET, SECRET]) {
+    await world.kq("produce t", line);
+  }
+  await world.kq(ERASE);
+  const fetched = (version: number) =>
+    Promise.all([0, 1, 5].map((at) => fetchBatches(world, version, at)));
+  const all = "0:1 1:0 2:0 3:0 4:1 5:0 6:0";
+  deepEqual(await fetched(12), [all, all.slice(4), "5:0 6:0"]);
+  deepEqual(await fetched(11), [all, "4:1 5:0 6:0", "6:0"]);
+  deepEqual(await fetched(10), ["0:1 1:0", "4:1 5:0", "6:0 cut"]);
+  await world.kq("produce t", "c");
+  for (const version of [10, 11]) {
+    equal(await fetchBatches(world, version, 5), "7:1");
+  }
+});
+
+test("no search by time and no time index finds an erased record", async (world) => {
+  await world.kq("topic create t --replica-assignment 1");
+  for (const line of ["a", SECRET]) {
+    await world.kq("produce t", line);
+    await world.sleep(1000);
+  }
+  const [first] = world.stored(1, "t");
+  await world.kq(ERASE);
+  const { log } = world.broker(1).broker.partitions.get("t", 0);
+  const { timestampMs } = first;
+  deepEqual(log!.segments.first.largestTimestamp, { timestampMs, offset: 0 });
+  equal(log!.lookups.offsetOfMaxTimestamp()?.offset, 0);
+  equal(log!.lookups.offsetForTimestamp(timestampMs + 1, 0), null);
+  await world.kq("topic erase t --grep a --yes");
+  equal(log!.lookups.offsetOfMaxTimestamp(), null);
+});
+
+test("an offset range needs its partition, and a number key its type", async (world) => {
+  await world.kq("topic create t u -p 2");
+  await fails(
+    world,
+    "topic erase t -s 0 -e 1 --yes",
+    2,
+    /name the partition, as in t:0/,
   );
+  await fails(world, "topic erase t:0 u:0 -e 1 --yes", 2, /take one topic/);
+  await world.kq("produce t -k :", `\0\0\0\0\0\0\0*:${SECRET}\n`);
+  await fails(world, "topic erase t --key 42 --yes", 1, /pass --key-type long/);
+  await fails(
+    world,
+    "topic erase -r t|u --key 42 --key-type long --yes",
+    0,
+    /erased 1 record of t,/,
+  );
+  deepEqual(world.secretFiles(), []);
+});
+
+test("it does not warn of backups that cannot have the records", async (world) => {
+  await world.kq("topic create t u");
+  await world.kq("produce t -k :", "bob:b\n");
+  await world.kq("backup create --to /other -t u");
+  await world.kq("backup create --to /earlier");
+  await world.kq("produce t -k :", THREE);
+  await world.kq("backup create --to /later");
+  const { stderr } = await world.attempt(ERASE);
+  deepEqual(stderr.match(/(?<=backups in )\S+/g), ["/later"]);
 });
 
 Deno.test("it names a running mirror, which reports no loss before or after its own erasure", () =>

@@ -14,3 +14,8 @@ export function isStreamsInternalTopic(name: string): boolean {
   const lower = name.toLowerCase();
   return lower.endsWith("-changelog") || isRepartitionTopic(lower);
 }
+
+/** Whether a topic may hold the state of an application or a SQL query, which also has a topic of rows. */
+export function isStateTopic(name: string): boolean {
+  return isStreamsInternalTopic(name) || /^_confluent-ksql-.*-Rows$/.test(name);
+}

@@ -1,25 +1,55 @@
-// Finds the places outside a topic's replicas that may have its records, and how to clear each.
+// Finds the places that an erasure does not change and that may have its records, and how to clear each.
 
 import type { Admin } from "../../client/admin.ts";
-import { commandLine } from "../../platform/base/command_call.ts";
+import { commandLine, quotedWords } from "../../platform/base/command_call.ts";
+import { counted } from "../../platform/base/counted.ts";
+import { isStateTopic } from "../../platform/base/repartition_topics.ts";
 import { offlineBrokers } from "../access/visibility.ts";
-import { clusterRegistry } from "../backup/create/location_guard.ts";
-import { type CheckResult, runCheck } from "../cli/check_result.ts";
+import { checked, type CheckResult, runCheck } from "../cli/check_result.ts";
+import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
+import { nameList } from "../cli/item_errors.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import { hasName } from "../inventory/read_errors.ts";
+import { USUAL_PREFIX } from "../queues/dead_letters.ts";
 import { purgeSetAsideLogs } from "../topics/set_aside_logs.ts";
+import { inBackups } from "./backup_copies.ts";
+import type { Erasure } from "./erasure.ts";
+import type { Lineage } from "./lineage.ts";
+import type { Request } from "./selections.ts";
+import type { TopicErasure } from "./topic_erasure.ts";
+
+export interface Searched {
+  readonly request: Request;
+  readonly lineage: Lineage;
+  readonly erasure: Erasure;
+  /** The words of the conditions, for a command that erases the same records elsewhere. */
+  readonly conditions: readonly string[];
+}
 
 /** Each problem is one line about a copy. */
-export function findOtherCopies(
+export async function findOtherCopies(
+  context: CommandContext,
   admin: Admin,
-  topic: string,
+  searched: Searched,
 ): Promise<CheckResult[]> {
-  return Promise.all([
-    runCheck("the trash", () => inTrash(admin)),
-    runCheck("the logs that are set aside", () => setAside(admin, topic)),
-    runCheck("the backups", () => inBackups(admin)),
-  ]);
+  const { lineage, erasure } = searched;
+  // A derived topic without a match has shown no sign of ever having had one.
+  const topics = erasure.targets
+    .filter(({ search, erasure }) => search !== null || erasure.matchCount > 0)
+    .map(({ erasure }) => erasure);
+  return [
+    checked("the applications", inApplications(searched)),
+    checked("the exports", inExports(lineage, topics)),
+    checked("tiered storage", topics.flatMap(inTieredStorage)),
+    checked("the mirrors", topics.flatMap(inMirrors)),
+    ...lineage.gap === null ? [] : [lineage.gap],
+    ...await Promise.all([
+      runCheck("the trash", () => inTrash(admin, searched)),
+      runCheck("the logs that are set aside", () => setAside(admin, topics)),
+      runCheck("the backups", () => inBackups(context, admin, topics)),
+    ]),
+  ];
 }
 
 /** Throws the error of a topic's lookup, or a more exact one if the topic is only in the trash. */
@@ -42,8 +72,113 @@ export async function rejectIfInTrash(
   );
 }
 
-async function inTrash(admin: Admin): Promise<string[]> {
-  return (await admin.listDeletedTopics()).map(({ name, topicId: id }) => {
+function inApplications(
+  { request, lineage, erasure, conditions }: Searched,
+): string[] {
+  const { topics, identity, grep, isExcluded } = request;
+  const selectsState = (identity ?? grep) !== null;
+  const hasMatch = erasure.targets.some(({ erasure }) =>
+    erasure.matchCount > 0
+  );
+  const isLeft = (topic: string) => !topics.has(topic) && !isExcluded(topic);
+  /** How to erase the same customer from more topics. */
+  const advice = (others: readonly string[]): string =>
+    selectsState
+      ? `with kq topic erase ${
+        quotedWords([...topics.keys(), ...others, ...conditions])
+      }`
+      : `by their key with kq topic erase ${quotedWords(others)} --key KEY`;
+  const lines = lineage.applications.flatMap((application) => {
+    const { id, dropsState } = application;
+    const outputs = application.outputs.filter(isLeft);
+    const state = application.stateTopics.filter(isLeft);
+    const name = `the application ${id}`;
+    return [
+      outputs.length > 0 &&
+      `${name} has written results to ${nameList(outputs)}; erase them ${
+        advice(outputs)
+      }`,
+      !dropsState && state.length > 0 &&
+      `${name} does not notice erasures, and keeps its state; stop it, erase its topics ${
+        advice(state)
+      }, and delete its state directory`,
+      dropsState && state.length > 0 && !selectsState && hasMatch &&
+      `the aggregates of ${name} still include the records, because only --key, --grep or one equality in --where selects their rows`,
+    ].filter((line) => line !== false);
+  });
+  for (const { erasure: { topic }, state } of erasure.targets) {
+    if (!state?.mentionCount) continue;
+    const text = JSON.stringify(identity!.text);
+    lines.push(
+      `${topic} has ${text} in ${
+        counted(state.mentionCount, "record")
+      } of other keys; erase them, with the other data in them, with ${
+        commandLine({
+          command: "topic erase",
+          args: [topic],
+          flags: { grep: text },
+        })
+      }`,
+    );
+  }
+  return lines;
+}
+
+function inExports(
+  { exports }: Lineage,
+  topics: readonly TopicErasure[],
+): string[] {
+  return [...exports].flatMap(([group, positions]) =>
+    topics.filter((erasure) =>
+      positions.some(({ topic, partition, offset }) =>
+        topic === erasure.topic &&
+        erasure.mayBeIn(partition, { start: 0, end: offset })
+      )
+    ).map(({ topic }) =>
+      `the group ${group} has exported ${topic}, and its files may have the records; rewrite those files, or delete its folder and the group with ${
+        commandLine({ command: "group delete", args: [group] })
+      }, and export again`
+    )
+  );
+}
+
+function inTieredStorage({ topic, purgedSegmentEnds }: TopicErasure): string[] {
+  return [...purgedSegmentEnds].map(([partition, endOffset]) => {
+    const name = `${topic}:${partition}`;
+    return `tiered storage keeps purged records of ${name}, which were not searched; if they may match, delete the rest of their segment with ${
+      commandLine({
+        command: "topic purge",
+        args: [name],
+        flags: { before: `${endOffset}` },
+      })
+    }`;
+  });
+}
+
+function inMirrors({ topic, mirrorHosts }: TopicErasure): string[] {
+  return [...mirrorHosts].map((host) =>
+    `a mirror on ${host} reads ${topic}; afterwards, run ${
+      commandLine({ command: "topic erase" })
+    } with the same condition on its target cluster`
+  );
+}
+
+async function inTrash(
+  admin: Admin,
+  { request: { topics }, lineage, erasure }: Searched,
+): Promise<string[]> {
+  const names = new Set([
+    ...topics.keys().map((topic) => USUAL_PREFIX + topic),
+    ...erasure.targets.map(({ erasure }) => erasure.topic),
+    ...lineage.applications.flatMap(({ outputs }) => outputs),
+  ]);
+  // A dropped query or a reset application has left no group that shows what it has read.
+  const mayBeState = (name: string): boolean =>
+    isStateTopic(name) &&
+    !lineage.otherApplicationIds.some((id) => name.startsWith(`${id}-`));
+  const deleted = (await admin.listDeletedTopics())
+    .filter(({ name }) => names.has(name) || mayBeState(name));
+  return deleted.map(({ name, topicId: id }) => {
     // A purge by the name would delete a live topic too. A name has at most 249 characters.
     const as = `${name.slice(0, 200)}-${id}`;
     return `the deleted topic ${name} in the trash was not searched; if it may have the records, delete it for good with ${
@@ -62,37 +197,24 @@ async function inTrash(admin: Admin): Promise<string[]> {
   });
 }
 
-async function setAside(admin: Admin, topic: string): Promise<string[]> {
+async function setAside(
+  admin: Admin,
+  erasures: readonly TopicErasure[],
+): Promise<string[]> {
   const { nodes } = await admin.describeCluster();
-  const request = { topics: [topic], folders: [], validateOnly: true };
   const lines = await Promise.all(
-    nodes.map(async ({ id }) =>
-      (await purgeSetAsideLogs(admin, id, request)).map(({ folder }) =>
-        `broker ${id} has set aside ${folder}; delete it with ${
-          commandLine({ command: "log purge", args: [topic] })
-        }`
-      )
+    nodes.flatMap(({ id }) =>
+      erasures.map(async ({ topic }) => {
+        const request = { topics: [topic], folders: [], validateOnly: true };
+        return (await purgeSetAsideLogs(admin, id, request)).map(({ folder }) =>
+          `broker ${id} has set aside ${folder}; delete it with ${
+            commandLine({ command: "log purge", args: [topic] })
+          }`
+        );
+      })
     ),
   );
   const offline = await offlineBrokers(admin);
   if (offline !== null && lines.flat().length === 0) throw new Error(offline);
   return lines.flat();
-}
-
-async function inBackups(admin: Admin): Promise<string[]> {
-  const claims = await clusterRegistry(admin).read();
-  if (claims === null) {
-    throw new Error("this user needs Describe on the cluster");
-  }
-  // A backup that is kept for any deleted topic has the records of all other topics too.
-  return claims.records.map(({ url }) =>
-    `the backups in ${url} may have the records; replace them all, also those of deleted topics, with ${
-      commandLine({ command: "backup create", flags: { to: url, full: true } })
-    } && ${
-      commandLine({
-        command: "backup prune",
-        flags: { from: url, "keep-last": "1", "forget-topic": ".*" },
-      })
-    }`
-  );
 }

@@ -9,11 +9,13 @@
 import type { Admin } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import { asError } from "../../client/client_error.ts";
+import { describeErasures, Erasures } from "../../client/erasures.ts";
 import { type Span, spansOf } from "../../client/topic_lookups.ts";
 import { listRecords } from "../../log/compaction/listed_records.ts";
 import { NO_BYTES } from "../../platform/base/bytes.ts";
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { counted } from "../../platform/base/counted.ts";
+import { sum } from "../../platform/base/sum.ts";
 import { KIB } from "../../platform/base/units.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -50,10 +52,15 @@ type Step = "check" | "erase" | "recheck";
 export interface Selection {
   readonly partitions: readonly number[];
   readonly offsets: Span;
+  /** By partition: where the search starts, if that is later. */
+  readonly startOffsets?: ReadonlyMap<number, number>;
   readonly filter: RecordFilter;
 }
 
 export class TopicErasure {
+  readonly topic: string;
+  /** `null` before the search. */
+  topicId: string | null = null;
   searches: readonly PartitionSearch[] = [];
   /** The addresses from which a mirror reads the topic. */
   readonly mirrorHosts = new Set<string>();
@@ -61,17 +68,56 @@ export class TopicErasure {
   readonly purgedSegmentEnds = new Map<number, number>();
   readonly #job: Job;
   readonly #admin: Admin;
-  readonly #topic: string;
   readonly #selection: Selection;
-  #topicId: string | null = null;
+  /** By partition: the offsets that were searched. */
+  #spans = new Map<number, Span>();
+  #isCompacted = false;
+  #earlier = new Erasures([]);
   /** By partition. */
   #wanted: readonly Wanted[] = [];
 
   constructor(job: Job, admin: Admin, topic: string, selection: Selection) {
     this.#job = job;
     this.#admin = admin;
-    this.#topic = topic;
+    this.topic = topic;
     this.#selection = selection;
+  }
+
+  get matchCount(): number {
+    return sum(this.searches.map(({ matches }) => matches.size));
+  }
+
+  /** The same erasure, of the records that have arrived since this one's search. */
+  ofLaterRecords(): TopicErasure {
+    const startOffsets = new Map(
+      this.#spans.entries().map(([partition, { end }]) => [partition, end]),
+    );
+    return new TopicErasure(this.#job, this.#admin, this.topic, {
+      ...this.#selection,
+      startOffsets,
+    });
+  }
+
+  /**
+   * Whether a copy of some offsets may have records that the selection matches. The search has not
+   * seen what retention, compaction or an earlier erasure has removed.
+   *
+   * @param epoch The partition's erasure epoch when the copy was made.
+   */
+  mayBeIn(partition: number, copied: Span, epoch = 0): boolean {
+    const search = this.searches.find((each) => each.partition === partition);
+    if (search === undefined) return false;
+    const { offsets } = this.#selection;
+    const start = Math.max(copied.start, offsets.start);
+    const end = Math.min(copied.end, offsets.end);
+    if (start >= end) return false;
+    return start < this.#spans.get(partition)!.start ||
+      this.#isCompacted && search.matches.size > 0 ||
+      search.keptTombstoneCount > 0 &&
+        this.#earlier.epochOf(this.topicId!, partition) === 0 ||
+      search.matches.keys().some((at) => at >= start && at < end) ||
+      this.#earlier.erasedSince(this.topicId!, partition, epoch)
+        .some((span) => span.start < end && span.end > start);
   }
 
   /**
@@ -81,15 +127,24 @@ export class TopicErasure {
    * @throws {ExitError} If they cannot be erased now.
    */
   async search(onProgress: (share: number) => void): Promise<void> {
-    const admin = this.#admin, topic = this.#topic;
-    const { offsets, filter } = this.#selection;
+    const admin = this.#admin, topic = this.topic;
+    const { offsets, startOffsets, filter } = this.#selection;
     const layout = await this.#requireInSync();
     const nothing = layout.map(({ partition }) => nothingOf(partition));
     const replicas = await this.#askAll("check", nothing);
-    const spans = (await spansOf(admin, layout)).map(({ start, end }) => ({
-      start: Math.max(start, offsets.start),
+    const spans = (await spansOf(admin, layout)).map(({ start, end }, at) => ({
+      start: Math.max(
+        start,
+        offsets.start,
+        startOffsets?.get(layout[at].partition) ?? 0,
+      ),
       end: Math.min(end, offsets.end),
     }));
+    this.#spans = new Map(
+      layout.map(({ partition }, at) => [partition, spans[at]]),
+    );
+    this.#isCompacted = replicas.some(({ isCompacted }) => isCompacted);
+    this.#earlier = await describeErasures(admin.cluster, [topic]);
     const totalCount = spans.reduce(
       (sum, { start, end }) => sum + Math.max(0, end - start),
       0,
@@ -103,7 +158,7 @@ export class TopicErasure {
         partition,
         filter,
         replicas: [...new Set([leader, ...isr])],
-        isCompacted: replicas.some(({ isCompacted }) => isCompacted),
+        isCompacted: this.#isCompacted,
         startOffsetOn: async (brokerId) =>
           (await this.#ask(brokerId, "check", [nothingOf(partition)]))[0]
             .startOffset,
@@ -111,7 +166,7 @@ export class TopicErasure {
         onMatch: () => {
           if (++matchCount <= MATCHES_MAX) return;
           throw rejection(
-            `more than ${MATCHES_MAX} records match; erase them in parts with --from-offset and --to-offset`,
+            `more than ${MATCHES_MAX} records match; erase them in parts, by partition or with --from-offset and --to-offset`,
           );
         },
       })
@@ -163,16 +218,10 @@ export class TopicErasure {
       throw new Error(
         `broker ${left.brokerId} still has ${
           counted(left.recordCount, "record")
-        } of ${this.#topic}:${left.partitionIndex}`,
+        } of ${this.topic}:${left.partitionIndex}`,
       );
     } catch (error) {
-      throw new ExitError(
-        ExitCode.FAILED,
-        `the erasure is incomplete: ${
-          asError(error instanceof Rejection ? error.cause : error).message
-        }; repeat the command to finish it`,
-        { cause: error },
-      );
+      throw incomplete(error);
     }
   }
 
@@ -185,8 +234,8 @@ export class TopicErasure {
       if (keys.tombstoneCount === 0) return;
       const isAppended = leader >= 0 && !keys.isUndecided && checked(
         await cluster.callNode(leader, APPEND_TOMBSTONES, {
-          topic: this.#topic,
-          topicId: this.#topicId!,
+          topic: this.topic,
+          topicId: this.topicId!,
           partitionIndex: partition,
           readEndOffset: search.readEndOffset,
           keys: keys.nextTombstones(TOMBSTONE_BATCH_BYTES),
@@ -194,7 +243,7 @@ export class TopicErasure {
       ).isAppended;
       if (isAppended) return await search.catchUp();
       throw new RetryError(
-        `the tombstones of ${this.#topic}:${partition} wait for its leader, or for a write or transaction with one of their keys`,
+        `the tombstones of ${this.topic}:${partition} wait for its leader, or for a write or transaction with one of their keys`,
       );
     };
     while (keys.tombstoneCount > 0) await retrying(this.#job, append);
@@ -233,8 +282,8 @@ export class TopicErasure {
       for (let jobId = 0;;) {
         const response = checked(
           await cluster.callNode(brokerId, ERASE, {
-            topic: this.#topic,
-            topicId: this.#topicId!,
+            topic: this.topic,
+            topicId: this.topicId!,
             jobId,
             validateOnly: step !== "erase",
             isRecheck: step === "recheck",
@@ -258,11 +307,11 @@ export class TopicErasure {
   /** The selected partitions, in their order. */
   async #describe(): Promise<DescribedPartition[]> {
     const [{ error, topicId, partitions }] = await this.#admin.describeTopics([
-      this.#topic,
+      this.topic,
     ]);
     if (error !== null) throw error;
-    if ((this.#topicId ??= topicId) !== topicId) {
-      throw rejection(`topic ${this.#topic} was deleted and recreated`);
+    if ((this.topicId ??= topicId) !== topicId) {
+      throw rejection(`topic ${this.topic} was deleted and recreated`);
     }
     return this.#selection.partitions.map((index) => partitions[index]);
   }
@@ -277,7 +326,7 @@ export class TopicErasure {
       );
       if (behind === undefined) continue;
       throw rejection(
-        `the replica of ${this.#topic}:${partition} on broker ${behind} is offline or not in sync, and would keep its records; wait for it with kq wait cluster`,
+        `the replica of ${this.topic}:${partition} on broker ${behind} is offline or not in sync, and would keep its records; wait for it with kq wait cluster`,
       );
     }
     return layout;
@@ -298,6 +347,19 @@ function rejection(reason: string): Rejection {
     cause: new Error(reason),
   });
 }
+
+/** The error of a step after which some records may have been erased. */
+export function incomplete(error: unknown): ExitError {
+  return error instanceof Incomplete ? error : new Incomplete(
+    ExitCode.FAILED,
+    `the erasure is incomplete: ${
+      asError(error instanceof Rejection ? error.cause : error).message
+    }; repeat the command to finish it`,
+    { cause: error },
+  );
+}
+
+class Incomplete extends ExitError {}
 
 function nothingOf(partitionIndex: number): Wanted {
   return { partitionIndex, beforeOffset: 0, listed: NO_BYTES };

@@ -10,6 +10,11 @@ export const REDRIVE_GROUP = "kq-redrive";
 /** The default `buffer.memory`. A topic has accepted a failed record before, so the topic's limit should decide. */
 export const RECORD_BYTES_MAX = 32 * 1024 * 1024;
 
+/** The setting of a share group that names its dead-letter topic. */
+export const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+/** What the name of a dead-letter topic has before the name of its source, by default. */
+export const USUAL_PREFIX = "dlq.";
+
 export const DEAD_LETTER_PREFIX = "__dlq.errors.";
 
 /** Where a dead letter came from, and why. */

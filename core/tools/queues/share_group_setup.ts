@@ -13,14 +13,13 @@ import { isRetriable } from "../../client/client_error.ts";
 import { findCoordinators } from "../../client/coordinator_calls.ts";
 import { shareGroupHeartbeatRequest } from "../../platform/wire/kafka/messages/share_group_heartbeat.ts";
 import { hasName } from "../inventory/read_errors.ts";
+import { DEAD_LETTER_TOPIC, USUAL_PREFIX } from "./dead_letters.ts";
 
 const OFFSET_RESET = "share.auto.offset.reset";
 const ISOLATION_LEVEL = "share.isolation.level";
-const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 const COPIES_RECORD = "errors.deadletterqueue.copy.record.enable";
 const DEAD_LETTER_OPT_IN = "errors.deadletterqueue.group.enable";
 const DEAD_LETTER_PREFIX = "errors.deadletterqueue.topic.name.prefix";
-const USUAL_PREFIX = "dlq.";
 
 export interface ShareGroupSetup {
   readonly config: ReadonlyMap<string, string>;

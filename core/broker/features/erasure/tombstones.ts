@@ -4,6 +4,7 @@
 
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import { decodeLatin1 } from "../../../platform/base/bytes.ts";
+import { isStateTopic } from "../../../platform/base/repartition_topics.ts";
 import { KIB } from "../../../platform/base/units.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
 import {
@@ -30,7 +31,13 @@ export async function appendTombstones(
   const { host, admission, purgatory } = broker;
   const { topic, topicId, partitionIndex: index, keys } = request;
   if (keys.length === 0) return true;
-  const timestampMs = host.clock.wallMs();
+  const nowMs = host.clock.wallMs();
+  // An application's windows expire by the newest timestamp in its state, which must not jump ahead.
+  const newestMs = isStateTopic(topic)
+    ? broker.partitions.getById(topicId, index).leaderLog(-1).lookups
+      .offsetOfMaxTimestamp()?.timestampMs
+    : undefined;
+  const timestampMs = Math.max(0, Math.min(nowMs, Number(newestMs ?? nowMs)));
   const records = encodeBatch({
     records: keys.map((key) => ({ key, value: null, timestampMs })),
   });
@@ -45,7 +52,7 @@ export async function appendTombstones(
   }
   if (mayHaveKeys(log, request.readEndOffset, keys)) return false;
   const appended = partition.append(records, {
-    nowMs: timestampMs,
+    nowMs,
     needsAll: true,
   });
   await reachAllReplicas(partition, appended, {
