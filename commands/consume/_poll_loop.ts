@@ -107,11 +107,13 @@ async function printAll(
   const turn = new Turn(host.clock);
   let lastMs = host.clock.monotonicMs();
   const changes = source && new NewPartitions(host.clock, source, readings);
+  const { search } = loop;
+  let owesWarning = readings.some(({ to }) => to === Infinity);
   while (!interrupted.aborted) {
     const change = changes?.take() ?? null;
     if (change !== null) follow(change, consumer, reader);
     if (isDone() && changes === null) break;
-    if (leftCount <= 0 || loop.search?.isSpent) break;
+    if (leftCount <= 0 || search?.isSpent) break;
     const waitMs = lastMs + idleMs - host.clock.monotonicMs();
     // All topics of a pattern may be gone for now.
     if (isDone()) await sleep(host.clock, NO_TOPICS_MS);
@@ -120,6 +122,11 @@ async function printAll(
     const polledMs = host.clock.monotonicMs();
     for (const chunk of chunks) {
       leftCount -= await print(chunk, loop, leftCount);
+    }
+    // A search without an end would report its unread records only when it is stopped.
+    if (owesWarning && search?.firstUnread) {
+      owesWarning = false;
+      context.note(`warning: the search skips records: ${search.firstUnread}`);
     }
     for (const chunk of polled) readCount += chunk.records.length;
     if (polled.length + chunks.length > 0) {
@@ -139,6 +146,7 @@ async function printAll(
     if (host.clock.monotonicMs() >= lastMs + idleMs) {
       progress.end();
       await printer.end();
+      search?.report(context);
       throw new ExitError(
         ExitCode.TIMED_OUT,
         `no record received for ${idleMs} ms`,
@@ -158,7 +166,6 @@ async function printAll(
     loop.readings.every(({ to }) => to < Infinity);
   if (hasFailed && printer.isAtomic) throw incomplete;
   await printer.end();
-  const { search } = loop;
   search?.missingFieldWarnings().forEach((line) => context.note(line));
   if (search) context.note(search.summary(countMax));
   const resumeValue = interrupted.aborted ? null : byTime?.resumeValue;
@@ -167,7 +174,9 @@ async function printAll(
   }
   await out.flush();
   const unread = search?.incomplete ?? null;
-  if (incomplete !== null && unread !== null) context.note(unread.message);
+  if (unread !== null && (incomplete !== null || interrupted.aborted)) {
+    context.note(unread.message);
+  }
   return exitCodeOfRead(context, incomplete ?? unread, loop.allowsPartial);
 }
 
@@ -203,7 +212,7 @@ async function print(
       if (found === false || found !== true && !await found) continue;
     }
     if (decoder) {
-      const decoded = decoder.decode(printed);
+      const decoded = decoder.decode(printed, search?.lastDecodings);
       printed = decoded instanceof Promise ? await decoded : decoded;
     }
     const wait = printer.print(printed);

@@ -77,6 +77,21 @@ Deno.test("a search warns of a field that no record has", () =>
     }
   }));
 
+Deno.test("a search without an end warns of the first unread record, and counts them when it stops", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq("topic create t -p 1");
+    await cluster.kq(`produce t ${HEX_KEYS}`, "0001:a\n0002:b\n3432:c\n");
+    const stop = cluster.startInBackground("consume t --where key==42");
+    await cluster.sleep(2000);
+    const { stdout, stderr } = await stop();
+    equal(stdout, "c\n");
+    match(stderr, /skips records: .* offset 0 is not text[^]*search 2 records/);
+    const copy = await cluster.attempt(
+      "topic copy t u --where key==42 -o json",
+    );
+    deepEqual([copy.exitCode, JSON.parse(copy.stdout)[0].isPartial], [1, true]);
+  }));
+
 Deno.test("--count and --last print their result up to an open transaction", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.fill("t");

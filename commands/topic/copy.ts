@@ -234,7 +234,7 @@ export default command({
             group: flags.group,
             config,
             targetConfig,
-            filter: search && ((record) => search.finds(record)),
+            search,
             nowMs,
             repartition,
             resumed,

@@ -15,6 +15,7 @@ import {
 import {
   encodeFlagOf,
   readTopicSchemas,
+  TYPES,
   useTopicSchemas,
 } from "./topic_schemas.ts";
 
@@ -37,25 +38,31 @@ function headerOf(line: string): { key: string; value: string | null } {
 }
 
 export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
-  const [{ key, value, partition, tombstone, anyway, chosen, headers }, bind] =
-    useFields(
-      {
-        headers: "",
-        key: "",
-        value: "",
-        partition: "",
-        tombstone: "",
-        anyway: "",
-        chosen: "",
-      },
-      undefined,
-      ["key", "value"],
-    );
+  const [
+    { key, value, partition, tombstone, anyway, chosen, headers, ...declared },
+    bind,
+  ] = useFields(
+    {
+      headers: "",
+      key: "",
+      value: "",
+      partition: "",
+      tombstone: "",
+      anyway: "",
+      chosen: "",
+      keyType: "",
+      valueType: "",
+    },
+    undefined,
+    ["key", "value"],
+  );
   const schemas = useTopicSchemas(name);
-  const encode = chosen || encodeFlagOf(schemas.sides) || "text";
+  const types = { key: declared.keyType, value: declared.valueType };
+  const encode = chosen ||
+    encodeFlagOf(schemas.sides.filter((side) => types[side] === "")) || "text";
   // A null key or value is never encoded.
   const unencoded = schemas.sides.filter((side) =>
-    encode !== side && encode !== "both" &&
+    encode !== side && encode !== "both" && types[side] !== "schema" &&
     (side === "key" ? key !== "" : !tombstone)
   );
   const input = JSON.stringify({
@@ -96,6 +103,8 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
         args: [name],
         flags: {
           ...findsKey ? { key, tombstone: true } : { input: "ndjson" },
+          "key-type": types.key,
+          "value-type": types.value,
           yes: tombstone !== "" && anyway !== "",
           encode: encode !== "text"
             ? encode
@@ -106,7 +115,13 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
         input: findsKey ? undefined : input,
       }}
       check={check}
-      controls={{ encode: "Encode", partition: "Partition", yes: ANYWAY }}
+      controls={{
+        encode: "Encode",
+        partition: "Partition",
+        "key-type": "Key type",
+        "value-type": "Value type",
+        yes: ANYWAY,
+      }}
       done={() => "Acknowledged."}
       onChanged={onChanged}
     >
@@ -125,6 +140,8 @@ export function ProduceRecord({ name, onChanged }: Changes & { name: string }) {
           {...bind("chosen")}
           value={encode}
         />
+        <Choice label="Key type" of={TYPES} {...bind("keyType")} />
+        <Choice label="Value type" of={TYPES} {...bind("valueType")} />
         <Check label="Tombstone" {...bind("tombstone")} />
         {tombstone && <Check label={ANYWAY} {...bind("anyway")} />}
       </div>

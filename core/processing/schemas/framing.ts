@@ -29,3 +29,11 @@ export function likelySchemaId(bytes: Uint8Array | null): number | null {
   const id = bytes === null ? null : schemaIdOf(bytes);
   return id !== null && id > 0 && id < LIKELY_ID_MAX ? id : null;
 }
+
+/** The size of a Java long. Each one from 2^24 to 2^56 begins like a schema id. */
+export const LONG_BYTES = 8;
+
+/** As `likelySchemaId`, for bytes that no flag or subject declares to have a schema: a long has none. */
+export function undeclaredSchemaId(bytes: Uint8Array | null): number | null {
+  return bytes?.length === LONG_BYTES ? null : likelySchemaId(bytes);
+}

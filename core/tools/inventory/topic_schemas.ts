@@ -5,7 +5,9 @@ import type { Admin } from "../../client/admin.ts";
 import type { Record as LogRecord } from "../../platform/record/record.ts";
 import {
   likelySchemaId,
+  LONG_BYTES,
   schemaIdOf,
+  undeclaredSchemaId,
 } from "../../processing/schemas/framing.ts";
 import {
   type SchemaJson,
@@ -16,9 +18,6 @@ import { hasSameDefinition } from "../../processing/schemas/registry/same_schema
 import { requireOnTopics } from "../access/permissions.ts";
 import { nameList } from "../cli/item_errors.ts";
 import { readRegistry } from "./inventory.ts";
-
-/** A 64-bit number often begins with a zero byte too. */
-const LONG_BYTES = 8;
 
 /** Schemas that have been read from a registry. */
 export interface SchemaLookup {
@@ -46,8 +45,10 @@ export async function schemaIdsOf(
     registry.versions(`${topic}-${part}`, true).map(({ id }) => id);
   const records = idsOf("value").length > 0 ? [] : await sample();
   // Other binary data may start with a zero byte too.
-  const sampled = records.flatMap(({ key, value }) => [key, value])
-    .flatMap((bytes) => (bytes && schemaIdOf(bytes)) ?? [])
+  const sampled = records.flatMap((
+    { key, value },
+  ) => [undeclaredSchemaId(key), value && schemaIdOf(value)])
+    .filter((id) => id !== null)
     .filter((id) => registry.byId(id) !== null);
   return [...new Set([...idsOf("key"), ...idsOf("value"), ...sampled])].sort((
     a,

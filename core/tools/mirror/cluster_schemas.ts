@@ -4,7 +4,10 @@
 import type { Admin } from "../../client/admin.ts";
 import { knownTopic } from "../../client/topic_lookups.ts";
 import type { Record as LogRecord } from "../../platform/record/record.ts";
-import { likelySchemaId } from "../../processing/schemas/framing.ts";
+import {
+  likelySchemaId,
+  undeclaredSchemaId,
+} from "../../processing/schemas/framing.ts";
 import { HttpRegistry } from "../../processing/schemas/registry/http_registry.ts";
 import {
   type SchemaJson,
@@ -80,8 +83,10 @@ async function fetchIds(
     ...await registry.ids(`${topic}-value`),
   ]);
   const sampled = new Set(
-    (await sample()).flatMap(({ key, value }) => [key, value])
-      .flatMap((bytes) => likelySchemaId(bytes) ?? []),
+    (await sample()).flatMap((
+      { key, value },
+    ) => [undeclaredSchemaId(key), likelySchemaId(value)])
+      .filter((id) => id !== null),
   );
   for (const id of sampled.difference(ids).values().take(SAMPLED_IDS_MAX)) {
     if (await registry.byId(id) !== null) ids.add(id);

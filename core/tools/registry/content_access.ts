@@ -10,9 +10,6 @@ import type {
 } from "../cli/formats/content_types.ts";
 import type { PrintedRecord } from "../cli/formats/printed_record.ts";
 
-/** The size of a Java long. Each one from 2^24 to 2^56 begins like a schema id. */
-export const LONG_BYTES = 8;
-
 export interface ContentFlags {
   readonly "key-type"?: ContentType;
   readonly "value-type"?: ContentType;

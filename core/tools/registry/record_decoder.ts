@@ -41,14 +41,20 @@ export class RecordDecoder {
   }
 
   /**
+   * @param known The decoded key and value, if a search has them already.
    * @returns A promise only if a schema must be fetched first.
    * @throws {ExitError} If the record cannot be decoded, unless failures are skipped.
    */
-  decode(record: PrintedRecord): PrintedRecord | Promise<PrintedRecord> {
-    const key = this.#decodes.key ? this.contents.decode(record, "key") : null;
+  decode(
+    record: PrintedRecord,
+    known?: Readonly<Record<Side, Decoding>>,
+  ): PrintedRecord | Promise<PrintedRecord> {
+    const key = this.#decodes.key
+      ? known?.key ?? this.contents.decode(record, "key")
+      : null;
     if (key instanceof Promise) return key.then(() => this.decode(record));
     const value = this.#decodes.value
-      ? this.contents.decode(record, "value")
+      ? known?.value ?? this.contents.decode(record, "value")
       : null;
     if (value instanceof Promise) return value.then(() => this.decode(record));
     const content = {

@@ -10,6 +10,7 @@ import { counted } from "../../platform/base/counted.ts";
 import {
   FRAME_BYTES,
   likelySchemaId,
+  undeclaredSchemaId,
 } from "../../processing/schemas/framing.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
@@ -24,16 +25,20 @@ import {
   type Decoding,
   encodePlain,
   type Side,
+  SIDES,
 } from "../cli/formats/content_types.ts";
 import { isNumberType } from "../cli/formats/java_numbers.ts";
 import type { PrintedRecord } from "../cli/formats/printed_record.ts";
-import { type Doubt, RecordFields } from "../cli/formats/record_fields.ts";
+import {
+  type Doubt,
+  isNumberText,
+  RecordFields,
+} from "../cli/formats/record_fields.ts";
 import { TextSearch } from "../cli/formats/text_search.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import {
   type ContentFlags,
   decodeFailure,
-  LONG_BYTES,
   type SchemaAccess,
 } from "./content_access.ts";
 import { TopicContents } from "./topic_contents.ts";
@@ -42,10 +47,10 @@ export interface SearchFlags extends ContentFlags {
   readonly grep: readonly string[];
   readonly where: readonly string[];
   readonly "max-scanned"?: number;
-  /** The search must miss no record, so it never advises `--decode none`. */
+  /** The search must miss no record, so it fails at the first unread one, and never advises `--decode none`. */
   readonly isStrict?: boolean;
-  /** Whether `finds` throws at the first record that it cannot read. Default: `isStrict`. */
-  readonly stopsAtUnread?: boolean;
+  /** The matches are printed decoded, so a match whose declared key or value cannot be decoded is unread. */
+  readonly needsDecoding?: boolean;
 }
 
 const BRACE = 0x7b;
@@ -57,6 +62,8 @@ export class RecordSearch {
   readonly #condition: Condition;
   /** Whether a condition depends on the content of the key, and of the value. */
   readonly #inspects: Readonly<Record<Side, boolean>>;
+  /** The sides that a match must have decoded. */
+  readonly #needed: readonly Side[];
   /** The ids of JSON Schemas, whose payloads are readable without a registry. */
   readonly #jsonIds = new Set<number>();
   /** The paths in the conditions that no record has had so far. */
@@ -67,6 +74,7 @@ export class RecordSearch {
   #scannedBytes = 0;
   #foundCount = 0;
   #lastSizeBytes = 0;
+  readonly #lastDecodings: Record<Side, Decoding> = { key: null, value: null };
   #unread: { count: number; readonly first: string } | null = null;
 
   /**
@@ -87,10 +95,10 @@ export class RecordSearch {
     const inspected = new Set(flags.grep.length > 0 ? ["key", "value"] : []);
     this.#condition = allOf([
       ...flags.grep.map((text): Condition => {
-        const search = new TextSearch(text);
+        const search = new TextSearch(text), isNumber = isNumberText(text);
         return (fields) =>
           fields.mentions(search) ||
-          (fields.mayHide("value", text) || fields.mayHide("key", text)
+          (fields.mayHide("value", isNumber) || fields.mayHide("key", isNumber)
             ? null
             : false);
       }),
@@ -102,10 +110,14 @@ export class RecordSearch {
         })
       ),
     ]);
-    this.#inspects = {
-      key: inspected.has("key"),
-      value: inspected.has("value"),
-    };
+    const { declared } = this.#contents;
+    this.#needed = SIDES.filter((side) =>
+      flags.needsDecoding && declared[side]
+    );
+    const [key, value] = SIDES.map((side) =>
+      inspected.has(side) || this.#needed.includes(side)
+    );
+    this.#inspects = { key, value };
   }
 
   /** The same search, with counts of its own. A field that either has seen is not missing. */
@@ -137,6 +149,11 @@ export class RecordSearch {
     return this.#unread?.count ?? 0;
   }
 
+  /** Why the first unread record could not be compared, and the flag to add. */
+  get firstUnread(): string | undefined {
+    return this.#unread?.first;
+  }
+
   /** The error that counts the unread records, and names the flag to add; `null` if there are none. */
   get incomplete(): ExitError | null {
     return this.#unread && new ExitError(
@@ -161,6 +178,11 @@ export class RecordSearch {
     return this.#lastSizeBytes;
   }
 
+  /** With `needsDecoding`: the declared key and value of the last match. */
+  get lastDecodings(): Readonly<Record<Side, Decoding>> | undefined {
+    return this.#flags.needsDecoding ? this.#lastDecodings : undefined;
+  }
+
   /** Counts a record that a copy of this search has rejected. */
   countMiss(sizeBytes: number): void {
     this.#scannedCount++;
@@ -180,9 +202,16 @@ export class RecordSearch {
    * @throws {ExitError} If the registry is unavailable.
    */
   finds(record: PrintedRecord): boolean | Promise<boolean> {
-    const value = this.#decode(record, "value");
+    // Most records are plain, and are tested without a call.
+    const { declared } = this.#contents;
+    const value =
+      this.#inspects.value && (declared.value || record.value?.[0] === 0)
+        ? this.#decode(record, "value")
+        : null;
     if (value instanceof Promise) return this.#retry(value, record, "value");
-    const key = this.#decode(record, "key");
+    const key = this.#inspects.key && (declared.key || record.key?.[0] === 0)
+      ? this.#decode(record, "key")
+      : null;
     if (key instanceof Promise) return this.#retry(key, record, "key");
     const fields = new RecordFields(record, key, value);
     this.#scannedCount++;
@@ -192,7 +221,14 @@ export class RecordSearch {
         if (isIn(fields)) this.#unseen.delete(path);
       }
     }
-    const isFound = this.#condition(fields);
+    let isFound = this.#condition(fields);
+    if (isFound) {
+      this.#lastDecodings.key = key;
+      this.#lastDecodings.value = value;
+      if (this.#needed.some((side) => fields.isUnreadable(side))) {
+        isFound = null;
+      }
+    }
     if (isFound) this.#foundCount++;
     if (isFound === null) {
       this.#unread ??= {
@@ -200,7 +236,7 @@ export class RecordSearch {
         first: this.#explain(record, fields.doubt!),
       };
       this.#unread.count++;
-      if (this.#flags.stopsAtUnread ?? this.#flags.isStrict) {
+      if (this.#flags.isStrict) {
         throw new ExitError(ExitCode.FAILED, this.#unread.first);
       }
     }
@@ -232,13 +268,12 @@ export class RecordSearch {
   }
 
   #decode(record: PrintedRecord, side: Side): Decoding | Promise<Decoding> {
-    if (!this.#inspects[side]) return null;
     const bytes = record[side];
-    if (this.#contents.declared[side] === undefined) {
-      if (bytes?.[0] !== 0) return null;
-      const id = likelySchemaId(bytes), payload = bytes.subarray(FRAME_BYTES);
+    if (bytes !== null && this.#contents.declared[side] === undefined) {
+      const id = undeclaredSchemaId(bytes),
+        payload = bytes.subarray(FRAME_BYTES);
       if (
-        id !== null && payload[0] === BRACE && bytes.length !== LONG_BYTES &&
+        id !== null && payload[0] === BRACE &&
         (this.#jsonIds.has(id) || isJson(payload))
       ) {
         this.#jsonIds.add(id);

@@ -6,7 +6,7 @@ import { type OffsetRange, RangeReader } from "../../client/range_reader.ts";
 import { knownTopic, refresh, spansOf } from "../../client/topic_lookups.ts";
 import { UnpackMemory } from "../../platform/record/decompress.ts";
 import { RecordInPlace } from "../../platform/record/record_in_place.ts";
-import { schemaIdOf } from "../../processing/schemas/framing.ts";
+import { LONG_BYTES, schemaIdOf } from "../../processing/schemas/framing.ts";
 import { deniedTopics, requireOnTopics } from "../access/permissions.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { type Side, SIDES } from "../cli/formats/content_types.ts";
@@ -16,7 +16,6 @@ import { hasName } from "../inventory/read_errors.ts";
 import { readerOptions, requireComplete } from "../records/incomplete_read.ts";
 import { TransferProgress } from "../records/transfer_progress.ts";
 import { holdsClusterState } from "../topics/name_patterns.ts";
-import { LONG_BYTES } from "./content_access.ts";
 
 /** How many offsets are read at each end of a partition that does not belong to the subject. */
 const SAMPLE_OFFSETS = 1000;
@@ -158,8 +157,9 @@ async function findIn(
         for (const side of SIDES) {
           const bytes = record[side], id = bytes && schemaIdOf(bytes);
           if (id === null || !ids.has(id)) continue;
-          // Without a subject, these bytes are taken for a long, as in `TopicContents`.
-          if (bytes!.length === LONG_BYTES && side !== owner?.side) continue;
+          // Without a subject, such a key is taken for a long, as in `TopicContents`.
+          const isLong = side === "key" && bytes!.length === LONG_BYTES;
+          if (isLong && owner?.side !== "key") continue;
           return `the ${side} of ${topic}:${partition} at offset ${record.offset} has schema ${id}`;
         }
       }

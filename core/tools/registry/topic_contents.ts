@@ -4,8 +4,8 @@
 import { encodeUtf8Pooled } from "../../platform/base/bytes.ts";
 import {
   FRAME_BYTES,
-  likelySchemaId,
   schemaIdOf,
+  undeclaredSchemaId,
 } from "../../processing/schemas/framing.ts";
 import {
   type ContentType,
@@ -21,7 +21,6 @@ import {
   type Content,
   type ContentEncoder,
   type ContentFlags,
-  LONG_BYTES,
   type SchemaAccess,
 } from "./content_access.ts";
 import type { SchemaLookups } from "./schema_lookups.ts";
@@ -113,8 +112,8 @@ export class TopicContents {
 
   /**
    * Without a subject, a topic may still have schemas: it is a copy, or its subjects are named after
-   * the record types. Its bytes then count as encoded if they cannot be a long, and their schema
-   * decodes them. A value whose schema is missing is a problem; such a key is other binary data.
+   * the record types. Its bytes then count as encoded if their schema decodes them, except for a key
+   * that can be a long. Otherwise they are other binary data, except for a value that cannot be a long.
    */
   #decodeUndeclared(
     lookups: SchemaLookups,
@@ -122,22 +121,22 @@ export class TopicContents {
     side: Side,
     id: number,
   ): Decoding | Promise<unknown> {
-    const bytes = record[side]!;
-    const needsSubject = bytes.length === LONG_BYTES ||
-      likelySchemaId(bytes) === null;
-    if (needsSubject) {
+    const isDoubtful = undeclaredSchemaId(record[side]) === null;
+    if (isDoubtful && side === "key") {
       const state = lookups.subjectState(record, side);
       if (state instanceof Promise) return state;
       if (state !== "present") return null;
     }
     const decoding = this.#decodeFramed(lookups, record, side, id);
     if (
-      decoding instanceof Promise || side === "value" ||
-      decoding!.problem === undefined
+      decoding instanceof Promise || decoding!.problem === undefined ||
+      side === "value" && !isDoubtful
     ) return decoding;
     const state = lookups.subjectState(record, side);
     if (state instanceof Promise) return state;
-    return state === "absent" ? null : decoding;
+    return state === "absent" || state === "hidden" && isDoubtful
+      ? null
+      : decoding;
   }
 
   /** @returns A promise if the caller must wait for it, and then try again. */

@@ -21,7 +21,7 @@ import {
 } from "../cli/formats/rows.ts";
 import { writeCsvBytes } from "../cli/formats/quoted_bytes.ts";
 import { padded, widthOf } from "../cli/formats/text_width.ts";
-import { likelySchemaId } from "../../processing/schemas/framing.ts";
+import { undeclaredSchemaId } from "../../processing/schemas/framing.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { FormulaGuard } from "../../platform/base/csv.ts";
 import type { RecordDecoder } from "../registry/record_decoder.ts";
@@ -122,7 +122,7 @@ export function withDecodeHint(
         owesHint = false;
         note("note: --decode both prints this topic's keys and values as JSON");
       }
-      const id = owesHint ? likelySchemaId(record.value) : null;
+      const id = owesHint ? undeclaredSchemaId(record.value) : null;
       if (id !== null) {
         owesHint = false;
         note(

@@ -318,6 +318,11 @@ export const clients: readonly Check[] = [
     short: [`${RUN} scripts/conformance/schemas/matrix.ts`, 20],
   },
   {
+    name: "keys and values of Java's and Confluent's serializers",
+    short: [`${RUN} scripts/conformance/schemas/contents.ts`, 20],
+    needs: ["Java and Maven"],
+  },
+  {
     name: "ksqlDB's clients",
     short: [`${RUN} scripts/conformance/sql_clients/main.ts`, 20],
   },

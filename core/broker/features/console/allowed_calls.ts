@@ -67,7 +67,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   }],
   ["produce", {
     switches: ["tombstone", "yes"],
-    values: ["key", "input", "encode"],
+    values: ["key", "input", "encode", "key-type", "value-type"],
     changes: ["TOPIC"],
   }],
   ["config get", { switches: ["all"] }],

@@ -24,6 +24,7 @@ import { momentOf } from "./offset_expression.ts";
 import {
   exactNumber,
   FIELDS,
+  isNumberText,
   type RecordFields,
 } from "../formats/record_fields.ts";
 import { TextSearch } from "../formats/text_search.ts";
@@ -247,8 +248,9 @@ class Parser {
       condition = (record) =>
         matches(record) || (record.isUnreadable(side) ? null : false);
     } else if (operator === "contains") {
+      const mayBeDigits = isNumberText(literal.text);
       condition = (record) =>
-        matches(record) || (record.mayHide(side, literal.text) ? null : false);
+        matches(record) || (record.mayHide(side, mayBeDigits) ? null : false);
     } else {
       const isOrder = operator in COMPARISONS;
       const text = isOrder ? null : spell?.(side, literal.text) ?? null;

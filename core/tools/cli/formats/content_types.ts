@@ -89,7 +89,13 @@ export function hasNumberSize({ length }: Uint8Array): boolean {
  * also separate the parts of text keys, so they count only in bytes that could be a number.
  */
 export function isBinary(bytes: Uint8Array): boolean {
-  if (!hasNumberSize(bytes)) return bytes.includes(0) || !isUtf8(bytes);
-  return bytes.some((byte) => byte < 0x09 || byte > 0x0d && byte < 0x20) ||
-    !isUtf8(bytes);
+  const mayBeNumber = hasNumberSize(bytes);
+  let bits = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at];
+    bits |= byte;
+    if (byte >= 0x20) continue;
+    if (byte === 0 || mayBeNumber && (byte < 0x09 || byte > 0x0d)) return true;
+  }
+  return bits >= 0x80 && !isUtf8(bytes);
 }

@@ -43,7 +43,6 @@ export class RecordFields {
   /** Whether the long integers of the document are known to have all their digits. */
   #isExact = false;
 
-  readonly #decodings: Readonly<Record<Side, Decoding>>;
   /** With the decoded key and value. */
   private readonly record: PrintedRecord;
   /** Of the last comparison that could not be made. */
@@ -51,10 +50,9 @@ export class RecordFields {
 
   constructor(
     stored: PrintedRecord,
-    key: Decoding = null,
-    value: Decoding = null,
+    private readonly key: Decoding = null,
+    private readonly value: Decoding = null,
   ) {
-    this.#decodings = { key, value };
     this.record = key === null && value === null ? stored : withContent(
       stored,
       comparedBytes(stored.key, key),
@@ -93,7 +91,7 @@ export class RecordFields {
   ): unknown[] {
     const found = this.at(field, path);
     if (found.length > 0 || field !== "key" && field !== "value") return found;
-    const value = (this.#decodings[field] as Decoded | null)?.omitted?.(path);
+    const value = (this.#decodingOf(field) as Decoded | null)?.omitted?.(path);
     return value !== undefined && this.at(field, path.slice(0, -1)).length > 0
       ? [value]
       : found;
@@ -106,7 +104,7 @@ export class RecordFields {
 
   /** Whether a key or value cannot be compared. If so, `doubt` has the reason. */
   isUnreadable(side: Side): boolean {
-    const decoding = this.#decodings[side], bytes = this.record[side];
+    const decoding = this.#decodingOf(side), bytes = this.#bytesOf(side);
     if (decoding !== null) {
       return decoding.problem !== undefined && this.doubts(side, decoding);
     }
@@ -116,18 +114,21 @@ export class RecordFields {
       this.doubts(side, "binary");
   }
 
-  /** Whether a key or value may contain a text that its bytes do not show: it has a schema, or may be that number. */
-  mayHide(side: Side, text: string): boolean {
-    const bytes = this.record[side];
-    const isEncoded = this.#decodings[side] !== null ||
-      bytes !== null && (hasNumberSize(bytes) || bytes[0] === 0) &&
-        /^-?[\d.]*\d$/.test(text);
-    return isEncoded && this.isUnreadable(side);
+  /**
+   * Whether a key or value may contain a text that its bytes do not show.
+   *
+   * @param isNumber The result of `isNumberText`. Binary data may be that number.
+   */
+  mayHide(side: Side, isNumber: boolean): boolean {
+    if (this.#decodingOf(side) !== null) return this.isUnreadable(side);
+    const bytes = isNumber ? this.#bytesOf(side) : null;
+    return bytes !== null && (hasNumberSize(bytes) || bytes[0] === 0) &&
+      this.isUnreadable(side);
   }
 
   /** Whether a flag or a schema declares a key or value to be JSON, and it is an object or an array. */
   hasFields(side: Side): boolean {
-    const { type, bytes } = this.#decodings[side] as Decoded | null ?? {};
+    const { type, bytes } = this.#decodingOf(side) as Decoded | null ?? {};
     return (type === "schema" || type === "json") &&
       (bytes![0] === BRACE || bytes![0] === BRACKET);
   }
@@ -136,6 +137,14 @@ export class RecordFields {
   doubts(side: Side, cause: Doubt["cause"]): true {
     this.doubt = { side, cause };
     return true;
+  }
+
+  #decodingOf(side: Side): Decoding {
+    return side === "key" ? this.key : this.value;
+  }
+
+  #bytesOf(side: Side): Uint8Array | null {
+    return side === "key" ? this.record.key : this.record.value;
   }
 
   #inside(bytes: Uint8Array | null, path: readonly string[]): unknown[] {
@@ -158,6 +167,11 @@ export class RecordFields {
     this.#isExact = true;
     return follow(this.#document, path);
   }
+}
+
+/** Whether a searched text can be a part of a number's digits. */
+export function isNumberText(text: string): boolean {
+  return /^-?[\d.]+$/.test(text);
 }
 
 /** A schema of a single string decodes to `"ada"`, which must match `key == ada`. */
