@@ -190,6 +190,14 @@ const ROWS: readonly Row[] = [
     harmless: `${RESTORE} --rename $T=$T-other`,
   },
   {
+    harm: "bring back erased records",
+    flag: "yes",
+    effect: "topic list $T-new",
+    setup: [BACKUP, "topic erase $T:0 --from-offset 1 --to-offset 2 --yes"],
+    harmful: `${RESTORE} --rename $T=$T-new`,
+    harmless: `${RESTORE} --exclude $T`,
+  },
+  {
     harm: "widen access",
     flag: "force",
     effect: "user list",

@@ -15,6 +15,7 @@ import {
   prune,
   supersededBackups,
 } from "../../core/tools/backup/prune.ts";
+import { counted } from "../../core/platform/base/counted.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -30,7 +31,10 @@ export default command({
     Deletes the backups that no --keep flag keeps, and then the data that no backup needs. The
     newest backup is always kept. So are the last backup of each topic, and the last backup with
     records that a partition has lost, for example with its disk. It is safe while backups and
-    restores are running. --keep-within trusts this machine's clock.`,
+    restores are running. --keep-within trusts this machine's clock.
+
+    Records that kq topic erase has removed are gone from the location once the backups from before
+    the erasure are deleted.`,
   args: [],
   flags: {
     ...fromFlags,
@@ -130,13 +134,21 @@ export default command({
         if (
           expired.length > 0 && !isDryRun
         ) await requireConfirmation(context, flags.yes, question);
-        const result = await prune(
+        const { idsBeforeErasure, ...result } = await prune(
           job,
           context.host,
           repository,
           expired,
           isDryRun,
+          forgotten.length > 0,
         );
+        if (idsBeforeErasure.length > 0) {
+          job.note(
+            `note: erased records may remain in ${
+              counted(idsBeforeErasure.length, "kept backup")
+            }, up to ${idsBeforeErasure.at(-1)}`,
+          );
+        }
         if (!isDryRun && old.length === ids.length - 1) {
           // A --follow may have finished one more backup of the old data meanwhile.
           for (

@@ -126,7 +126,7 @@ const FLAGS = {
   force: {
     kind: "switch",
     doc:
-      "As --yes, and continue even if records expire at once, a cluster in use gets back former users, passwords or ACLs, or the restore may fill the disks or lock out the nodes",
+      "As --yes, and continue even if records expire at once, erased records return, a cluster in use gets back former users, passwords or ACLs, or the restore may fill the disks or lock out the nodes",
   },
   ...partialFlags,
   ...outputFlags,

@@ -97,7 +97,7 @@ Deno.test(
     deepEqual(filesOf(cluster), { [nameOf(0, 1)]: "a\nb\n" });
     await cluster.kq("produce t", "c\n");
     await cluster.sleep(2000);
-    equal((await stop()).exitCode, 130);
+    equal((await stop()).exitCode, 0);
     equal(filesOf(cluster)[nameOf(2, 2)], "c\n");
     equal(await cluster.kq("consume t -g lake --until-end"), "");
   }),

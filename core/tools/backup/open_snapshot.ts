@@ -402,6 +402,12 @@ function joined(
       await first.announce?.();
       await second.announce?.();
     },
+    cutAfter: async (offset) => {
+      const part = offset < middle ? first : second;
+      return await part.cutAfter?.(offset) ?? part;
+    },
+    hasErased: (erasures) =>
+      [first, second].some((part) => part.hasErased?.(erasures)),
     aborted: async () => [
       ...(await first.aborted()).filter((each) => each.lastOffset < middle),
       ...(await second.aborted()).filter((each) => each.lastOffset >= middle),

@@ -10,6 +10,7 @@ import { type Job, RetryError, retrying } from "../transfer/retries.ts";
 import {
   type BackupState,
   type IndexEntry,
+  lastErasureMs,
   type Manifest,
   parseNumberedName,
   partitionsOf,
@@ -34,7 +35,7 @@ import {
 const REQUESTS_AT_ONCE = 8;
 /** A running backup renews its checkpoint every hour. */
 const ABANDONED_AFTER_MS = DAY_MS;
-/** An object is rewritten if less than this share of it is used. */
+/** An object is rewritten if less than this share of it is used, or if any of it may be erased records. */
 const USED_SHARE_MIN = 0.75;
 
 /** A backup is kept if any rule keeps it. The newest one is always kept. */
@@ -47,6 +48,8 @@ export interface RetentionPolicy {
 
 interface PruneResult {
   readonly deletedIds: readonly string[];
+  /** The kept backups that are older than the last erasure that a backup has noticed. */
+  readonly idsBeforeErasure: readonly string[];
   readonly deletedPacks: number;
   readonly rewrittenPacks: number;
   /** Includes the bytes freed by rewrites. */
@@ -69,13 +72,17 @@ export function expiredBackups(
   }).map(({ id }) => id).reverse();
 }
 
-/** @throws {CorruptBackupError} Before anything is deleted, if a kept backup is unusable. */
+/**
+ * @param isThorough Leaves no unused bytes. That is also done whenever a kept backup has noticed an erasure.
+ * @throws {CorruptBackupError} Before anything is deleted, if a kept backup is unusable.
+ */
 export async function prune(
   job: Job,
   host: Pick<ClientHost, "randomBytes">,
   repository: Repository,
   expired: readonly string[],
   isDryRun: boolean,
+  isThorough: boolean = false,
 ): Promise<PruneResult> {
   const { store, moves } = repository;
   const retry = <T>(step: () => Promise<T>) => retrying(job, step);
@@ -85,15 +92,19 @@ export async function prune(
   const usage = new PackUsage(job, repository);
   const doomed = new Set(expired.map((id) => MANIFESTS + id));
   const full = await retry(() => newestFullBackup(repository));
-  for (
-    const each of await retry(() => Array.fromAsync(store.list(CHECKPOINTS)))
-  ) {
+  const checkpoints = await retry(() =>
+    Array.fromAsync(store.list(CHECKPOINTS))
+  );
+  const erasedMs = checkpoints.length === 0
+    ? 0
+    : await retry(() => newestErasureMs(repository));
+  for (const each of checkpoints) {
     const isOurs = parseNumberedName(each.key.slice(CHECKPOINTS.length));
     const ageMs = job.clock.wallMs() - each.modifiedMs;
     if (!isOurs) continue;
     if (
       ageMs > ABANDONED_AFTER_MS ||
-      await retry(() => holdsSuperseded(repository, each.key, full))
+      await retry(() => holdsSuperseded(repository, each.key, full, erasedMs))
     ) doomed.add(each.key);
   }
   await retry(() => usage.addDocuments(doomed));
@@ -121,6 +132,7 @@ export async function prune(
     moves,
     usage,
     job.clock.wallMs(),
+    isThorough || usage.erasedMs > 0 ? 1 : USED_SHARE_MIN,
   );
   if (!isDryRun) {
     await repository.deleteAll(job, unused.map(({ key }) => key));
@@ -129,6 +141,7 @@ export async function prune(
   }
   return {
     deletedIds: expired.filter((id) => !leased.has(id)),
+    idsBeforeErasure: usage.backupsBeforeErasure(),
     deletedPacks: unused.length,
     rewrittenPacks: sparse.length,
     deletedBytes: sum(
@@ -171,14 +184,23 @@ export async function supersededBackups(
   return ids.filter((_, index) => isOlder[index]);
 }
 
+async function newestErasureMs(repository: Repository): Promise<number> {
+  const id = (await repository.listBackups()).at(-1);
+  const state = id && await repository.readIfIntact(MANIFESTS + id);
+  return state ? lastErasureMs(state) : 0;
+}
+
+/** @param erasedMs A document from before this time counts as superseded too. */
 async function holdsSuperseded(
   repository: Repository,
   key: string,
   full: FullBackup | null,
+  erasedMs = 0,
 ): Promise<boolean> {
-  const state = full &&
-    await repository.readDocument(key).catch(explainUnreadable);
-  return state !== null && isSuperseded(state, full);
+  if (full === null && erasedMs === 0) return false;
+  const state = await repository.readDocument(key).catch(explainUnreadable);
+  return state !== null &&
+    (isSuperseded(state, full) || state.timeMs < erasedMs);
 }
 
 /** Decides which objects are deleted, and which are rewritten. */
@@ -187,6 +209,7 @@ function sortObjects(
   moves: PackMoves,
   usage: PackUsage,
   nowMs: number,
+  usedShareMin: number,
 ) {
   const packsIn = Map.groupBy(
     usage.ranges.packs(),
@@ -213,7 +236,7 @@ function sortObjects(
       sizeBytes,
       packs,
       freedBytes: sizeBytes - usedBytes,
-      isDense: usedBytes >= USED_SHARE_MIN * sizeBytes,
+      isDense: usedBytes >= usedShareMin * sizeBytes,
     };
   });
   const unused = candidates.filter(({ packs }) => packs.length === 0);
@@ -242,7 +265,10 @@ function explainUnreadable(error: unknown): never {
 
 /** The blobs that manifests and checkpoints refer to. */
 class PackUsage {
-  readonly #documents = new Set<string>();
+  /** The greatest `erasedMs` of the documents. */
+  erasedMs = 0;
+  /** Their times, by key. */
+  readonly #documents = new Map<string, number>();
   readonly ranges = new PackRanges();
   /** Consecutive manifests share most of these objects. */
   readonly #seen = new WeakSet<IndexEntry>();
@@ -263,7 +289,8 @@ class PackUsage {
       if (state === null) throw new RetryError(`${key} was deleted meanwhile`);
       for (const { index } of partitionsOf(state)) await this.#addIndex(index);
       for (const part of (state as Manifest).parts ?? []) this.ranges.add(part);
-      this.#documents.add(key);
+      this.#documents.set(key, state.timeMs);
+      this.erasedMs = Math.max(this.erasedMs, lastErasureMs(state));
     };
     // A run writes its manifest before it deletes its checkpoint, so this order misses neither.
     const names = (await repository.listCheckpoints())
@@ -298,6 +325,15 @@ class PackUsage {
           await repository.readDocument(key).catch(explainUnreadable),
         ),
     );
+  }
+
+  /** Their ids, oldest first. */
+  backupsBeforeErasure(): string[] {
+    return [...this.#documents]
+      .filter(([key, timeMs]) =>
+        key.startsWith(MANIFESTS) && timeMs < this.erasedMs
+      )
+      .map(([key]) => key.slice(MANIFESTS.length)).sort();
   }
 
   /** Whether a backup wrote the pack, and no running one may use more of it. */

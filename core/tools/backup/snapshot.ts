@@ -13,6 +13,7 @@ import {
   type Record as LogRecord,
 } from "../../platform/record/record_batch.ts";
 import type { FrameMemory } from "../../platform/rpc/frame_memory.ts";
+import type { LogErasures } from "./format/erasure_epochs.ts";
 import type { GroupOffset } from "../inventory/groups.ts";
 import type { PerKind } from "../inventory/inventory.ts";
 
@@ -38,6 +39,10 @@ export interface SnapshotPartition {
   read(fromOffset: number, memory?: FrameMemory): AsyncIterable<Uint8Array>;
   /** Announces that it will be read after the partitions announced so far, which saves requests. */
   announce?(): Promise<void>;
+  /** The partition up to the end of the stored piece that has an offset, which one request reads. */
+  cutAfter?(offset: number): Promise<SnapshotPartition>;
+  /** Whether it may have records that the source has erased since. */
+  hasErased?(erasures: LogErasures): boolean;
   /** The aborted transactions, and those that are still open at `endOffset`. */
   aborted(): Promise<readonly AbortedRange[]>;
   /** An offset before which every record's timestamp is below `timestampMs`. */
@@ -88,6 +93,8 @@ export interface AccessSettings {
 export interface Snapshot extends AccessSettings {
   /** Equal for equal contents, so that an interrupted restore can resume. No spaces. */
   readonly id: string;
+  /** The source cluster, if that is known. */
+  readonly clusterId?: string | null;
   /** The backups that it is read from. */
   readonly backupIds: readonly string[];
   readonly formerTopics?: readonly { name: string; backupId: string }[];

@@ -14,6 +14,7 @@ import { ExitError, UsageError } from "./usage_error.ts";
 export type Harm =
   | "delete records for good"
   | "select the wrong records"
+  | "bring back erased records"
   | "write records that expire at once"
   | "write records that consumers cannot decode"
   | "make records undecodable for good"

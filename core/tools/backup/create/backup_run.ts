@@ -37,6 +37,9 @@ import {
 } from "./cluster_settings.ts";
 import { clockWarnings } from "./clock_warning.ts";
 import { findCut } from "./consistent_cut.ts";
+import { describeErasures } from "../../../client/erasures.ts";
+import { LogErasures } from "../format/erasure_epochs.ts";
+import { replaceErasedExtents } from "./erased_extents.ts";
 import { doubtsAbout } from "./doubts.ts";
 import { failRead, fetchBatches } from "./fetch_batches.ts";
 import {
@@ -281,7 +284,10 @@ export class BackupRun {
     // Index pages must be readable.
     await publisher.packs.flush();
     const { topics, fingerprint, warnings } = await this.#readLayout();
-    const definitions = await readDefinitions(admin, topics);
+    const [definitions, erasures] = await Promise.all([
+      readDefinitions(admin, topics),
+      describeErasures(admin.cluster, topics.map(({ name }) => name)),
+    ]);
     this.#denials.observe("leaders", fingerprint);
     const access = await readAccessSettings(admin, warnings, this.#denials);
     const groupSettings = await readAllGroupSettings(
@@ -329,9 +335,21 @@ export class BackupRun {
         startOffset: Math.min(starts[index], cut.ends[index]),
         endOffset: cut.ends[index],
         commitEnd: (producerId) => cut.commitEnds(producerId)[index],
+        erasures: new LogErasures(
+          erasures,
+          states.get(source.topic)!.topicId,
+          source.partition,
+        ),
       })
     );
     await reconcileAll(admin.cluster, copies);
+    await this.#dropErased(publisher, copies, progressed);
+    for (const { name, topic, source } of copies) {
+      if (!erasures.isInProgress(topic.topicId, source.partition)) continue;
+      warnings.push(
+        `an erasure in ${name} has not finished, so this backup may have its records`,
+      );
+    }
     await this.#fetchAll(publisher, copies, progressed);
     const failed = offlinePartitions(topics, states);
     const previous = new Map(
@@ -426,6 +444,34 @@ export class BackupRun {
       await this.#writeCheckpoint(publisher);
     }
     return new Map(this.#topics.map((topic) => [topic.name, topic]));
+  }
+
+  async #dropErased(
+    publisher: Publisher,
+    copies: readonly PartitionCopy[],
+    progressed: () => void,
+  ): Promise<void> {
+    const affected = copies.filter(({ erasedSpans, failure }) =>
+      erasedSpans.length > 0 && failure === null
+    );
+    if (affected.length > 0) {
+      await this.#guard.beforeWrite();
+      if (!publisher.hasCheckpoint) await this.#writeCheckpoint(publisher);
+      const { cluster } = this.#admin, { packs } = publisher;
+      const context = {
+        job: this.#job,
+        repository: this.#repository,
+        cluster,
+        packs,
+      };
+      await mapConcurrently(affected, BROKERS_AT_ONCE, async (copy) => {
+        await replaceErasedExtents(context, copy);
+        if (copy.failure === null) progressed();
+      });
+    }
+    for (const copy of copies) copy.markErased(this.#cutMs);
+    // The previous checkpoint would keep the erased records from being pruned.
+    if (affected.length > 0) await this.#writeCheckpoint(publisher);
   }
 
   async #fetchAll(

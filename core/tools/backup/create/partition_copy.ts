@@ -19,6 +19,8 @@ import {
 } from "../../../platform/record/batch_header.ts";
 import { mayBeSameTopic } from "../../transfer/topic_identity.ts";
 import { RetryError } from "../../transfer/retries.ts";
+import type { Span } from "../../../client/topic_lookups.ts";
+import { type LogErasures, overlaps } from "../format/erasure_epochs.ts";
 import {
   appendExtent,
   extentsUpTo,
@@ -77,6 +79,8 @@ interface CopyTarget {
   readonly endOffset: number;
   /** The offset from which a producer's commit markers count as aborts. */
   commitEnd(producerId: number): number;
+  /** As read before the cut. */
+  readonly erasures: LogErasures;
 }
 
 export class PartitionCopy {
@@ -86,6 +90,8 @@ export class PartitionCopy {
   sawCompaction = false;
   /** Why this attempt cannot complete the partition. The others continue. */
   failure: Error | null = null;
+  /** Where the data of earlier backups may have records that were erased since. */
+  readonly erasedSpans: readonly Span[];
 
   constructor(
     private readonly context: CopyContext,
@@ -95,6 +101,36 @@ export class PartitionCopy {
   ) {
     this.name = `${topic.name}-${source.partition}`;
     this.state = topic.partitions[source.partition];
+    this.erasedSpans = this.#findErased();
+  }
+
+  #findErased(): Span[] {
+    const {
+      state: { index, erasureEpochs },
+      target: { erasures, startOffset },
+    } = this;
+    if (index.length === 0 || !erasures.haveChanged(erasureEpochs)) return [];
+    const spans = [
+      // An erasure also removes what its search could not see: the records before the log start offset.
+      { start: 0, end: startOffset },
+      // A value must not outlive its tombstone, which compaction may have removed from a later extent.
+      ...erasures.spansSince(erasureEpochs).map((span) =>
+        this.isCompacted ? { ...span, start: 0 } : span
+      ),
+    ];
+    return overlaps(spans, index[0].baseOffset, index.at(-1)!.endOffset)
+      ? spans
+      : [];
+  }
+
+  /** Records that the partition has no record of the erasures before a cut, unless it has failed. */
+  markErased(timeMs: number): void {
+    const { state, target: { erasures } } = this;
+    if (this.failure !== null || !erasures.haveChanged(state.erasureEpochs)) {
+      return;
+    }
+    state.erasureEpochs = erasures.epochs;
+    if (this.erasedSpans.length > 0) state.erasedMs = timeMs;
   }
 
   get remainingCount(): number {
@@ -164,7 +200,10 @@ export class PartitionCopy {
     }
     let recordCount = 0;
     for (const batch of batches) recordCount += batchRecordCount(batch);
-    if (recordCount < endOffset - state.endOffset) {
+    if (
+      recordCount < endOffset - state.endOffset &&
+      !this.#isChangedByErasure(state.endOffset, endOffset)
+    ) {
       this.sawCompaction = true;
       if (this.#mayHaveMissedTombstones()) return this.#restart();
     }
@@ -203,23 +242,44 @@ export class PartitionCopy {
     );
   }
 
-  #addExtent(batches: readonly Uint8Array[]): void {
-    const { state, target, context: { packs } } = this;
-    const corrupt = batches.find((batch) => !batchCrcIsValid(batch));
-    if (corrupt !== undefined) {
-      throw new KafkaError(
-        "CORRUPT_MESSAGE",
-        `the batch at offset ${
-          batchBaseOffset(corrupt)
-        } is corrupt in the source cluster; see kq doctor`,
-      );
-    }
-    const tracker = new TransactionTracker(lastExtent(state.index)?.open ?? []);
-    const aborted: EndedTransaction[] = [];
+  /** Adds batches to a pack. @throws {KafkaError} If one is corrupt. */
+  upload(
+    batches: readonly Uint8Array[],
+    bytes: Uint8Array,
+  ): Omit<Extent, "open" | "aborted"> {
     let maxTimestampMs = -1;
     for (const batch of batches) {
+      if (!batchCrcIsValid(batch)) {
+        throw new KafkaError(
+          "CORRUPT_MESSAGE",
+          `the batch at offset ${
+            batchBaseOffset(batch)
+          } is corrupt in the source cluster; see kq doctor`,
+        );
+      }
       const timestampMs = Number(batchMaxTimestampMs(batch));
       maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
+    }
+    const blob = this.context.packs.add(bytes),
+      last = checksumOf(batches.at(-1)!);
+    this.context.onUpload(blob.sizeBytes);
+    return {
+      level: 0,
+      blob,
+      baseOffset: batchBaseOffset(batches[0]),
+      endOffset: last.lastOffset + 1,
+      dataBytes: bytes.length,
+      maxTimestampMs,
+      lastChecksum: last.checksum,
+    };
+  }
+
+  #addExtent(batches: readonly Uint8Array[]): void {
+    const { state, target, context: { packs } } = this;
+    const written = this.upload(batches, joinBatches(batches));
+    const tracker = new TransactionTracker(lastExtent(state.index)?.open ?? []);
+    const aborted: EndedTransaction[] = [];
+    for (const batch of batches) {
       if (!batchIsTransactional(batch)) continue;
       state.transactionalEnd = batchLastOffset(batch) + 1;
       const ended = tracker.track(batch);
@@ -230,19 +290,10 @@ export class PartitionCopy {
         state.rolledBack.push(ended.transaction);
       }
     }
-    const bytes = joinBatches(batches), last = checksumOf(batches.at(-1)!);
-    const blob = packs.add(bytes);
-    this.context.onUpload(blob.sizeBytes);
-    const isIncrement = bytes.length < SMALL_BYTES &&
-      last.lastOffset + 1 >= target.endOffset;
+    const isIncrement = written.dataBytes < SMALL_BYTES &&
+      written.endOffset >= target.endOffset;
     appendExtent(state.index, {
-      level: 0,
-      blob,
-      baseOffset: batchBaseOffset(batches[0]),
-      endOffset: last.lastOffset + 1,
-      dataBytes: bytes.length,
-      maxTimestampMs,
-      lastChecksum: last.checksum,
+      ...written,
       open: tracker.open,
       aborted,
       ...isIncrement && { copiedMs: this.context.nowMs() },
@@ -261,22 +312,23 @@ export class PartitionCopy {
       const last = { lastOffset: endOffset - 1, checksum: lastChecksum };
       return batch ? compareLastBatch(last, batch) : "compacted";
     };
-    let { index } = state;
+    let { index } = state, isLost = false;
     for (let last; (last = lastExtent(index)) !== undefined;) {
       const result = await compare(last);
       if (this.failure !== null) return;
       if (result === "same") break;
-      if (result === "compacted") {
-        if (this.#hasSameLeader && index === state.index) break;
+      if (result === "differs") isLost = true;
+      else if (this.#hasSameLeader && index === state.index) break;
+      else if (!this.#isChangedByErasure(last.baseOffset, last.endOffset)) {
         // Without a batch to compare, nothing shows that the new leader has the same log.
-        if (index === state.index) return this.#restart();
+        if (!isLost) return this.#restart();
         index = [];
         break;
       }
       index = await extentsUpTo(context.repository, index, last.endOffset - 1);
     }
     if (index === state.index && this.remainingCount >= 0) return;
-    this.#countLoss(state);
+    if (isLost || this.remainingCount < 0) this.#countLoss(state);
     if (index.length === 0) return this.#restart();
     state.index = index;
     state.endOffset = lastExtent(index)!.endOffset;
@@ -301,6 +353,12 @@ export class PartitionCopy {
     );
     state.startOffset = startOffset;
     state.endOffset = Math.max(state.endOffset, startOffset);
+  }
+
+  /** Whether an erasure, and not compaction, explains that these offsets lack records. */
+  #isChangedByErasure(from: number, to: number): boolean {
+    return !this.isCompacted &&
+      overlaps(this.target.erasures.spansSince(), from, to);
   }
 
   /** The cleaner removes tombstones and markers `delete.retention.ms` after they were written. */

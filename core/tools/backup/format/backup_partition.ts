@@ -18,6 +18,7 @@ import {
 import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
 import { type Job, retrying } from "../../transfer/retries.ts";
 import type { AbortedRange, SnapshotPartition } from "../snapshot.ts";
+import { type LogErasures, overlaps } from "./erasure_epochs.ts";
 import {
   abortedCountOf,
   extentsOf,
@@ -100,6 +101,21 @@ export class BackupPartition implements SnapshotPartition {
     for await (const { blob } of this.#extents(isWanted)) {
       this.#reader.announce(blob);
     }
+  }
+
+  async cutAfter(offset: number): Promise<BackupPartition> {
+    const { value } = await this.#extents(({ endOffset }) => endOffset > offset)
+      .next();
+    return new BackupPartition(
+      { job: this.#job, repository: this.#repository, reader: this.#reader },
+      this.#state,
+      Math.min(value?.endOffset ?? Infinity, this.endOffset),
+    );
+  }
+
+  hasErased(erasures: LogErasures): boolean {
+    const spans = erasures.spansSince(this.#state.erasureEpochs);
+    return overlaps(spans, this.startOffset, this.endOffset);
   }
 
   async aborted(): Promise<AbortedRange[]> {

@@ -26,17 +26,57 @@ export function appendExtent(
 ): void {
   for (let start; (start = firstFullRun(index)) >= 0;) {
     const run = index.slice(start, start + ENTRIES_PER_PAGE);
-    index.splice(start, ENTRIES_PER_PAGE, {
-      level: run[0].level + 1 as IndexPage["level"],
-      blob: writeBlob(encodeUtf8(JSON.stringify(run))),
-      baseOffset: run[0].baseOffset,
-      endOffset: run.at(-1)!.endOffset,
-      dataBytes: sum(run.map(({ dataBytes }) => dataBytes)),
-      maxTimestampMs: Math.max(...run.map((entry) => entry.maxTimestampMs)),
-      abortedCount: sum(run.map(abortedCountOf)),
-    });
+    const level = run[0].level + 1 as IndexPage["level"];
+    index.splice(start, ENTRIES_PER_PAGE, writePage(level, run, writeBlob));
   }
   index.push(extent);
+}
+
+function writePage(
+  level: IndexPage["level"],
+  entries: readonly IndexEntry[],
+  writeBlob: (bytes: Uint8Array) => Blob,
+): IndexPage {
+  return {
+    level,
+    blob: writeBlob(encodeUtf8(JSON.stringify(entries))),
+    baseOffset: entries[0].baseOffset,
+    endOffset: entries.at(-1)!.endOffset,
+    dataBytes: sum(entries.map(({ dataBytes }) => dataBytes)),
+    maxTimestampMs: Math.max(...entries.map((entry) => entry.maxTimestampMs)),
+    abortedCount: sum(entries.map(abortedCountOf)),
+  };
+}
+
+interface Replacement {
+  readonly isWanted: (entry: IndexEntry) => boolean;
+  /** Returns the same extent, another within its offsets, or `null` to drop it. */
+  readonly replace: (extent: Extent) => Promise<Extent | null>;
+  readonly writeBlob: (bytes: Uint8Array) => Blob;
+}
+
+/** A copy of the index with some extents replaced. Only the pages above those are written again. */
+export async function replaceExtents(
+  pages: PageReader,
+  index: readonly IndexEntry[],
+  replacement: Replacement,
+): Promise<IndexEntry[]> {
+  const result: IndexEntry[] = [];
+  for (const entry of index) {
+    if (!replacement.isWanted(entry)) result.push(entry);
+    else if (entry.level === 0) {
+      const extent = await replacement.replace(entry);
+      if (extent !== null) result.push(extent);
+    } else {
+      const before = await pages.readPage(entry);
+      const after = await replaceExtents(pages, before, replacement);
+      if (before.every((child, at) => child === after[at])) result.push(entry);
+      else if (after.length > 0) {
+        result.push(writePage(entry.level, after, replacement.writeBlob));
+      }
+    }
+  }
+  return result;
 }
 
 /** Where the first page's worth of final entries of one level starts; -1 if nowhere. */

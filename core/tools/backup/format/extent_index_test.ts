@@ -6,11 +6,12 @@ import {
   extentsOf,
   extentsUpTo,
   lastExtent,
+  replaceExtents,
   withoutExtentsBefore,
 } from "./extent_index.ts";
 import type { Extent, IndexEntry, IndexPage } from "./manifest.ts";
 
-Deno.test("an index stays small, and equals a list through appends and truncations", async () => {
+Deno.test("an index stays small, and equals a list through appends, replacements and truncations", async () => {
   const random = new SimRandom(1), stored: string[] = [];
   const blob = { pack: "", position: -1, sizeBytes: 0, crc: 0 };
   const writeBlob = (bytes: Uint8Array) => ({
@@ -38,6 +39,18 @@ Deno.test("an index stays small, and equals a list through appends and truncatio
       list.push(extent);
       appendExtent(index, extent, writeBlob);
     }
+    const at = random.below(list.length - 2), pageCount = stored.length;
+    const [changed, dropped] = list.slice(at),
+      smaller = { ...changed, dataBytes: 0 };
+    list.splice(at, 2, smaller);
+    index = await replaceExtents(pages, index, {
+      isWanted: ({ baseOffset, endOffset }) =>
+        baseOffset < dropped.endOffset && endOffset > changed.baseOffset,
+      replace: ({ baseOffset }) =>
+        Promise.resolve(baseOffset === changed.baseOffset ? smaller : null),
+      writeBlob,
+    });
+    ok(stored.length - pageCount <= 6, "only the pages above them are written");
     if (random.chance(0.5)) {
       const start = list[0].baseOffset + random.below(300);
       list = list.filter((each) => each.endOffset > start);

@@ -7,6 +7,7 @@ import type {
 } from "../snapshot.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { KIB, MIB } from "../../../platform/base/units.ts";
+import type { ErasureEpochs } from "./erasure_epochs.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
 
 /**
@@ -97,6 +98,10 @@ export interface PartitionState {
   generation: number;
   /** How often the source has lost records that were backed up. Pruning keeps the backup before each loss. */
   lossCount?: number;
+  /** The source's erasure epochs, as read before the records. */
+  erasureEpochs?: ErasureEpochs;
+  /** The time of the last backup that left out erased records. Earlier backups may have them. */
+  erasedMs?: number;
   /** The source's leader epoch in which the batches were last compared with it. */
   leaderEpoch: number;
   /** When the partition was last complete; or when its first copy began. 0 is the backup's time. */
@@ -158,6 +163,14 @@ export function dataBytesOf({ index }: PartitionState): number {
 
 export function partitionsOf({ topics }: BackupState): PartitionState[] {
   return topics.flatMap(({ partitions }) => partitions);
+}
+
+/** The greatest `erasedMs` of a backup; 0 if it has none. */
+export function lastErasureMs(state: BackupState): number {
+  return partitionsOf(state).reduce(
+    (most, { erasedMs = 0 }) => Math.max(most, erasedMs),
+    0,
+  );
 }
 
 const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z-[0-9a-f]{8}$/;

@@ -33,7 +33,6 @@ import type {
 } from "./target.ts";
 import {
   createTopic,
-  expiryHarms,
   planCreation,
   requireCreate,
   type TopicCreation,
@@ -66,6 +65,8 @@ import type { GroupOffset } from "../../inventory/groups.ts";
 import { pauseAutoCreation } from "../../inventory/prepare_restore.ts";
 import { hasName, isDenied } from "../../inventory/read_errors.ts";
 import { checkDiskSpace } from "./disk_space.ts";
+import { erasedRecordHarms } from "./erased_records.ts";
+import { expiryHarms } from "./expiring_records.ts";
 import { checkNodeAccess } from "./node_access.ts";
 import { revivedAccessHarms } from "./revived_access.ts";
 import type { Harm } from "../../cli/harm.ts";
@@ -177,17 +178,30 @@ export class Restore {
     }
     const unpaced = new Map(snapshot.topics.map((each) => [each.name, each]));
     const creations = new Map<string, TopicCreation>();
-    await mapConcurrently(planned, REQUESTS_AT_ONCE, async (topic) => {
-      if (topic.action === "done") return;
+    const pending = planned.filter(({ action }) => action !== "done");
+    await mapConcurrently(pending, REQUESTS_AT_ONCE, async (topic) => {
       const creation = await planCreation(job, admin, target, topic, options);
       creations.set(topic.name, creation);
-      const source = unpaced.get(topic.source.name)!;
-      harms.push(...await expiryHarms(job, { ...topic, source }, creation));
     });
+    const sourceNames = pending.map(({ source }) => source.name);
+    harms.push(
+      ...await expiryHarms(
+        job,
+        pending.map(({ name, source }) => ({
+          name,
+          source: unpaced.get(source.name)!,
+          settings: creations.get(name)!.settings,
+        })),
+      ),
+      ...await retrying(
+        job,
+        () => erasedRecordHarms(job, admin, snapshot, sourceNames),
+      ),
+    );
     const mayFillDisks = await checkDiskSpace(
       job,
       admin,
-      planned.filter(({ name }) => creations.has(name)).map((topic) => ({
+      pending.map((topic) => ({
         ...topic,
         ...creations.get(topic.name)!,
       })),

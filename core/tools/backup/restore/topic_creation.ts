@@ -1,30 +1,17 @@
 // Creates a restored topic, with its settings adapted to the target cluster.
 
-import { formatMoment } from "../../cli/expressions/time_expression.ts";
-import type { Harm } from "../../cli/harm.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { replicasAt } from "../../mirror/sink/producing.ts";
 import { explained } from "../../mirror/topic_errors.ts";
 import { changeSettings } from "../../mirror/topic_settings.ts";
 import { type Job, RetryError, retrying } from "../../transfer/retries.ts";
-import type {
-  Settings,
-  SnapshotPartition,
-  TopicDefinition,
-} from "../snapshot.ts";
-import type { PlannedTopic, RestoredTopic, RestoreTarget } from "./target.ts";
+import type { Settings, TopicDefinition } from "../snapshot.ts";
+import type { PlannedTopic, RestoreTarget } from "./target.ts";
 import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
 import { NO_TOPIC_ID } from "../../../client/metadata.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { batchMaxTimestampMs } from "../../../platform/record/record_batch.ts";
-import { splitBatches } from "../../../client/batches/batch_views.ts";
-import { mapConcurrently } from "../../../platform/base/concurrency.ts";
-import { MIB } from "../../../platform/base/units.ts";
 import { hasName } from "../../inventory/read_errors.ts";
 
-/** In a smaller partition, one entry of the index can span many segments, so its first batch is read. */
-const QUIET_BYTES_MAX = 16 * MIB;
-const READS_AT_ONCE = 8;
 const MIN_ISR = "min.insync.replicas";
 /** Leaves room for a suffix in a topic name. */
 const CHECKED_NAME_LENGTH_MAX = 230;
@@ -267,48 +254,4 @@ export function requestCreation(
     if (result.error?.retriable) throw result.error;
     return result;
   });
-}
-
-/** Warns if the topic's retention would delete restored records at once. */
-export async function expiryHarms(
-  job: Job,
-  { name, source }: RestoredTopic,
-  creation: TopicCreation,
-): Promise<Harm[]> {
-  const settings = { ...source.defaults, ...creation.settings };
-  const retentionMs = Number(settings["retention.ms"] ?? -1);
-  if (retentionMs < 0 || settings["cleanup.policy"] === "compact") return [];
-  const limitMs = job.clock.wallMs() - retentionMs;
-  let isFound = false;
-  await mapConcurrently(source.partitions, READS_AT_ONCE, async (partition) => {
-    if (!isFound && await beginsBefore(partition, limitMs)) isFound = true;
-  });
-  if (!isFound) return [];
-  job.note(
-    `warning: ${name} has records from before ${formatMoment(limitMs)}, ` +
-      `which retention.ms=${retentionMs} will delete: to keep them, ` +
-      "restore with --config retention.ms=-1",
-  );
-  return ["write records that expire at once"];
-}
-
-async function beginsBefore(
-  partition: SnapshotPartition,
-  limitMs: number,
-): Promise<boolean> {
-  // Records without a timestamp (-1) expire by the time of the restore.
-  const firstOffset = Math.max(await partition.seek(0), partition.startOffset);
-  if (await partition.seek(limitMs) > firstOffset) return true;
-  if (partition.sizeBytes > QUIET_BYTES_MAX) return false;
-  try {
-    for await (const bytes of partition.read(firstOffset)) {
-      for (const batch of splitBatches(bytes)) {
-        const timestampMs = batchMaxTimestampMs(batch);
-        return timestampMs >= 0 && timestampMs < limitMs;
-      }
-    }
-  } catch {
-    // The restore reads the same object, and reports the error after it has restored what it can.
-  }
-  return false;
 }
