@@ -13,6 +13,7 @@ Deno.test("a dry run has the exit code of the load, and changes nothing", () =>
       "-c",
       "confluent.value.schema.validation=true",
     ]);
+    await kq(["topic", "create", "mirrored", "-c", "mirror.state=copy"]);
     const schema = save(
       "s.avsc",
       '{"type":"record","name":"R","fields":[{"name":"id","type":"long"}]}',
@@ -45,6 +46,7 @@ Deno.test("a dry run has the exit code of the load, and changes nothing", () =>
       ["t -H a=b", largest, 1, /max.message.bytes=600000/],
       ["t -p 1", "x\n", 1, /no partition 1/],
       ["compacted", "x\n", 1, /needs a key/],
+      ["mirrored", "x\n", 1, /mirror.state=copy/],
       ["validated", "x\n", 1, /no schema id/],
       ["t missing", "x\n", 1, /no such file/],
       ["t missing -i jsonl", "{}\n", 2, /no such file/],

@@ -1,9 +1,10 @@
 // Keyed loads of a million rows into 12 partitions: kq produce beside jq (JSON Lines) and Miller
 // (CSV) piped into kcat, and beside DuckDB piped into kcat. Times are those of the whole command,
-// and kq's include its check of the file. Then kq's peak memory, also at ten times the size.
+// and kq's include its check of the file. Then a load with Avro keys and values beside
+// one without, and kq's peak memory, also at ten times the size.
 //
 // usage: scripts/bench files [KQ]
-// KQ_BENCH_ROWS=PATTERN runs only the loads whose name matches; "memory" is one.
+// KQ_BENCH_ROWS=PATTERN runs only the loads whose name matches; "Avro" and "memory" are two.
 // short: KQ_BENCH_QUICK=1 scripts/bench files
 
 import { duckdbPython } from "../harness/install/duckdb.ts";
@@ -32,8 +33,8 @@ const kcat = `${await debianTool(
 const python = await duckdbPython();
 const duckdb = (sql: string) =>
   `${python} -c "import duckdb; duckdb.sql('SET enable_progress_bar = false'); duckdb.sql('''${sql} ''')"`;
-const produce = (file: string, format: string) =>
-  `$KQ produce loaded $WORK/${file} -i ${format} --key-field user`;
+const produce = (file: string, format: string, topic = "loaded") =>
+  `$KQ produce ${topic} $WORK/${file} -i ${format} --key-field user`;
 const viaDuckdb = (file: string) =>
   duckdb(
     `COPY (SELECT t.user || '|' || to_json(t) FROM '$WORK/${file}' t) TO '/dev/stdout' ` +
@@ -49,6 +50,20 @@ const LOADS: readonly [name: string, file: string, format: string, peer?: string
   ["Parquet", "in.parquet", "parquet"],
 ];
 
+const ORDER_SCHEMA = {
+  type: "record",
+  name: "Order",
+  fields: Object.entries({
+    id: "long",
+    user: "string",
+    amount: "double",
+    status: ["null", "string"],
+    note: "string",
+    sku: "int",
+    n: "int",
+  }).map(([name, type]) => ({ name, type })),
+};
+
 await using bench = await shellBench(Deno.args[0] ?? "dist/kq");
 await writeOrders(`${bench.work}/keyed`, COUNT);
 const flat =
@@ -59,6 +74,11 @@ await bench.run([
   duckdb(`COPY (${flat}) TO '$WORK/in.csv'`),
   duckdb(`COPY (${flat}) TO '$WORK/in.parquet'`),
   "$KQ topic create loaded -p 12",
+  "$KQ topic create encoded -p 12",
+  `echo '"string"' | $KQ schema register encoded-key - --type AVRO`,
+  `echo '${
+    JSON.stringify(ORDER_SCHEMA)
+  }' | $KQ schema register encoded-value - --type AVRO`,
 ].join(" && "));
 
 const beside: Row[] = [], besideDuckdb: Row[] = [];
@@ -87,7 +107,11 @@ for (const [name, file, format, peer] of LOADS) {
         figure: `${name}, s`,
         kq: kq.wallS,
         kafka: theirs.wallS,
-        bound: rows === beside ? ["<=", 0.5] : undefined,
+        bound: rows === beside
+          ? ["<=", 0.5]
+          : format === "parquet"
+          ? ["<=", 2]
+          : undefined,
       },
       { figure: `${name}, CPU s`, kq: kq.cpuS, kafka: theirs.cpuS },
     );
@@ -97,6 +121,33 @@ for (const [name, file, format, peer] of LOADS) {
 printTable(beside, "jq/Miller");
 console.log();
 printTable(besideDuckdb, "DuckDB");
+
+if (SELECTED.test("Avro")) {
+  const topics = ["encoded", "loaded"];
+  const runs = topics.map((): Record<"wallS" | "cpuS", number>[] => []);
+  for (let turn = 0; turn < TURNS; turn++) {
+    for (const [index, topic] of topics.entries()) {
+      runs[index].push(
+        await bench.load(produce("in.csv", "csv", topic), topic, COUNT),
+      );
+    }
+  }
+  const [encoded, plain] = runs.map(mediansOf);
+  console.log();
+  printTable([
+    {
+      figure: "CSV with Avro keys and values, s",
+      kq: encoded.wallS,
+      kafka: plain.wallS,
+      bound: ["<=", 2],
+    },
+    {
+      figure: "CSV with Avro keys and values, CPU s",
+      kq: encoded.cpuS,
+      kafka: plain.cpuS,
+    },
+  ], "plain");
+}
 
 if (SELECTED.test("memory")) {
   const tenTimes = (command: string) =>

@@ -77,6 +77,14 @@ async function checkTopic(
       `cannot write to the internal topic ${topic}`,
     );
   }
+  const state = facts.entries.find(({ name }) => name === "mirror.state")
+    ?.value;
+  if (state === "copy" || state === "closed") {
+    throw new ExitError(
+      ExitCode.FAILED,
+      `topic ${topic} rejects producers, because a mirror or a restore writes to it (mirror.state=${state})`,
+    );
+  }
   return { facts, isNew };
 }
 

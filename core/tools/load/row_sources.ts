@@ -1,10 +1,6 @@
 // Reads the files that `kq sql` reads, with its readers. Each row becomes a record with a JSON value.
 
-import {
-  decodeUtf8,
-  encodeUtf8,
-  encodeUtf8Pooled,
-} from "../../platform/base/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { binaryKindOf } from "../../platform/base/file_signature.ts";
 import { unpacked } from "../../platform/compress/gunzip_chunks.ts";
 import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
@@ -16,8 +12,7 @@ import {
   textRows,
 } from "../../processing/sql/input/text_rows.ts";
 import { compactText, skipBlanks } from "../../processing/values/json_scan.ts";
-import { jsonWriter } from "../../processing/values/json_text.ts";
-import type { Field, Row } from "../../processing/values/sql_type.ts";
+import type { Field } from "../../processing/values/sql_type.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { InputPlace } from "../cli/formats/input_place.ts";
@@ -26,6 +21,7 @@ import type { InputRecord } from "../cli/formats/printed_record.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import type { InputFile } from "./input_files.ts";
+import { parquetJson } from "./parquet_json.ts";
 import type { RowOptions, Rows } from "./row_formats.ts";
 import { rowRecords } from "./row_records.ts";
 
@@ -152,7 +148,7 @@ function checkObject(bytes: Uint8Array, isLines: boolean): void {
 
 interface ParquetRows {
   readonly columns: readonly Field[];
-  rows(): Rows<Row>;
+  rows(): Rows<Uint8Array>;
 }
 
 async function parquetRows(
@@ -181,25 +177,17 @@ async function parquetRows(
     : null;
   if (found !== null) cleanup.defer(found.close);
   for (const note of found?.notes ?? []) context.note(printable(note));
-  const { columns, batches } = await openParquet(
+  const { columns, convertedBatches } = await openParquet(
     found?.sources ?? [file.savedSource()],
     found?.foldersOf ?? (() => new Map()),
     printedScalarOf,
   );
-  const write = jsonWriter({ kind: "STRUCT", fields: columns }, {
-    timesAsText: true,
-    marksUtc: true,
-    keepsSpelling: true,
-  });
-  async function* lists(): AsyncGenerator<readonly Row[]> {
-    for await (const { rows } of batches()) yield rows;
-  }
   return {
     columns,
     rows: () => ({
       unit: "row",
-      lists: lists(),
-      toJson: (row) => encodeUtf8Pooled(write(row)),
+      lists: convertedBatches(parquetJson(columns)),
+      toJson: (json) => json,
     }),
   };
 }

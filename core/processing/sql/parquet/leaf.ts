@@ -127,6 +127,22 @@ export class Leaf {
     return result;
   }
 
+  /**
+   * As `take`, but first offers a byte array that no dictionary holds to `use`, which saves its conversion.
+   *
+   * @returns `undefined` if `use` has accepted the bytes.
+   */
+  takeBytes(use: (bytes: Uint8Array) => boolean): Value | undefined {
+    if (this.#page.dictionary !== null) return this.take();
+    const stored = this.#page.next();
+    if (stored === undefined) throw new Error("a page lacks values");
+    const value = use(stored as Uint8Array)
+      ? undefined
+      : this.scalar.convert(stored);
+    this.skip();
+    return value;
+  }
+
   /** Passes over a NULL or an empty list. */
   skip(): void {
     if (++this.#index < this.#page.count) return;

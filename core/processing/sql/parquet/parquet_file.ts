@@ -20,13 +20,32 @@ import {
 } from "../../values/sql_type.ts";
 import type { Scan, ValueRange } from "../batch/table.ts";
 import { type Assembler, assemblersOf } from "./assembly.ts";
-import type { ByteSource } from "./leaf.ts";
+import type { ByteSource, Leaf } from "./leaf.ts";
 import { type ScalarOf, scalarOf } from "./scalars.ts";
 
 /** Consecutive rows, and the number of the first among all rows of the table. */
 export interface RowBatch {
   readonly offset: number;
   readonly rows: readonly Row[];
+}
+
+/** The next values of a column of the table. */
+export interface ColumnReader {
+  /** Of the column. */
+  readonly index: number;
+  readonly read: () => Value;
+  /** If the column is plain text in the file and in the table: where its values come from. */
+  readonly textLeaf: Leaf | null;
+}
+
+/** Consecutive rows before they are assembled. Each reader must be called once for each row. */
+export interface ColumnBatch {
+  readonly offset: number;
+  readonly rowCount: number;
+  /** The same list for all batches of a file. */
+  readonly readers: readonly ColumnReader[];
+  /** The values of the columns that have no reader. */
+  readonly constants: Row;
 }
 
 /** What the footer of a file describes. */
@@ -109,11 +128,21 @@ export async function readFooter(
 }
 
 /** Reads a file's rows in the columns of its table. @returns The offset after its last row. */
-export async function* readRows(
-  { source, fields, assemblers, rowGroups }: ParquetFile,
-  { columns, constantOf, offset }: TablePlace,
+export function readRows(
+  file: ParquetFile,
+  place: TablePlace,
   scan?: Scan,
 ): AsyncGenerator<RowBatch, number> {
+  return readBatches(file, place, rowsOf, scan);
+}
+
+/** As `readRows`, for a caller that needs no rows. @param convert Must read all values before it returns. */
+export async function* readBatches<T>(
+  { source, fields, assemblers, rowGroups }: ParquetFile,
+  { columns, constantOf, offset }: TablePlace,
+  convert: (batch: ColumnBatch) => T,
+  scan?: Scan,
+): AsyncGenerator<T, number> {
   // One for each column of the table; `null` if the file lacks it.
   const readers = columns.map((column, index) => {
     const at = fields.findIndex(({ name }) => name === column.name);
@@ -131,6 +160,17 @@ export async function* readRows(
   const needed = readers.filter((reader) => reader !== null)
     .filter(({ index }) => scan?.columns.has(index) ?? true);
   const neededLeaves = needed.flatMap(({ leaves }) => leaves);
+  const columnReaders = needed.map((
+    { index, type, leaves: [leaf], read, castValue },
+  ) => ({
+    index,
+    read: () => castValue(read()),
+    textLeaf:
+      leaf.scalar.isText && leaf.path.length === 2 && type.kind === "STRING" &&
+        columns[index].type === type
+        ? leaf
+        : null,
+  }));
   const allLeaves = assemblers.flatMap(({ leaves }) => leaves);
 
   for (const group of rowGroups) {
@@ -150,15 +190,26 @@ export async function* readRows(
     while (offset < endOffset) {
       const count = Math.min(BATCH_ROW_COUNT, endOffset - offset);
       await Promise.all(neededLeaves.map((leaf) => leaf.load(count)));
-      const rows = Array.from({ length: count }, () => constants.slice());
-      for (const { index, read, castValue } of needed) {
-        for (const row of rows) row[index] = castValue(read());
-      }
-      yield { offset, rows };
+      yield convert({
+        offset,
+        rowCount: count,
+        readers: columnReaders,
+        constants,
+      });
       offset += count;
     }
   }
   return offset;
+}
+
+export function rowsOf(
+  { offset, rowCount, readers, constants }: ColumnBatch,
+): RowBatch {
+  const rows = Array.from({ length: rowCount }, () => constants.slice());
+  for (const { index, read } of readers) {
+    for (const row of rows) row[index] = read();
+  }
+  return { offset, rows };
 }
 
 /** Casts to the type of a column in all files, and throws for a number that a DOUBLE would round. */

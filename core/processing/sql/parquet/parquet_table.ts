@@ -20,10 +20,12 @@ import type { Scan } from "../batch/table.ts";
 import { RecordError } from "../formats/format.ts";
 import type { ByteSource } from "./leaf.ts";
 import {
+  type ColumnBatch,
   isPlainName,
+  readBatches,
   readFooter,
-  readRows,
   type RowBatch,
+  rowsOf,
 } from "./parquet_file.ts";
 import type { ScalarOf } from "./scalars.ts";
 
@@ -31,6 +33,11 @@ export interface ParquetTable {
   readonly columns: readonly Field[];
   /** The columns that a scan does not need may be NULL. */
   batches(scan?: Scan): AsyncGenerator<RowBatch>;
+  /** As `batches`, with the results of `convert`; see `readBatches`. */
+  convertedBatches<T>(
+    convert: (batch: ColumnBatch) => T,
+    scan?: Scan,
+  ): AsyncGenerator<T>;
 }
 
 /** The values of the `NAME=VALUE` folders above one file, by name. */
@@ -62,7 +69,10 @@ export async function openParquet(
     );
   }
 
-  async function* batches(scan?: Scan): AsyncGenerator<RowBatch> {
+  async function* convertedBatches<T>(
+    convert: (batch: ColumnBatch) => T,
+    scan?: Scan,
+  ): AsyncGenerator<T> {
     let offset = 0;
     for (const [index, source] of sources.entries()) {
       // A column that the file lacks has its folder's value, or NULL.
@@ -70,13 +80,22 @@ export async function openParquet(
         castTo(STRING, type)?.(folders[index].get(name) ?? null) ?? null;
       try {
         const file = await readFooter(source, scalars);
-        offset = yield* readRows(file, { columns, constantOf, offset }, scan);
+        offset = yield* readBatches(
+          file,
+          { columns, constantOf, offset },
+          convert,
+          scan,
+        );
       } catch (error) {
         throw withFileName(source, error);
       }
     }
   }
-  return { columns, batches };
+  return {
+    columns,
+    batches: (scan) => convertedBatches(rowsOf, scan),
+    convertedBatches,
+  };
 }
 
 /** @throws {RecordError} If two tables disagree on a column's type. */

@@ -1,6 +1,6 @@
 // Parquet in memory: what a scan reads, and layouts that kq's own writer does not produce.
 
-import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
 import { parquetWriteBuffer } from "hyparquet-writer";
 import { concatBytes } from "../../../platform/base/bytes.ts";
 import {
@@ -224,4 +224,12 @@ Deno.test("an INTERVAL becomes an ISO 8601 duration", async () => {
     })),
   );
   deepEqual(rows, [["P0M1DT0S"], ["P14M3DT3600.005S"]]);
+});
+
+Deno.test("a logical type that does not fit its physical type is named", () => {
+  throws(
+    () =>
+      scalarOf({ name: "id", type: "INT32", logical_type: { type: "UUID" } }),
+    /column id stores UUID as INT32/,
+  );
 });

@@ -27,6 +27,8 @@ export interface Scalar {
   readonly convert: (value: any) => Value;
   /** Whether `convert` also takes the column's statistics, which then bound its values in SQL's order. */
   readonly isOrdered?: boolean;
+  /** Whether `convert` only decodes UTF-8. */
+  readonly isText?: boolean;
 }
 
 export type ScalarOf = (element: SchemaElement) => Scalar;
@@ -35,6 +37,15 @@ const DIGITS: Readonly<Record<string, 3 | 6 | 9>> = {
   MILLIS: 3,
   MICROS: 6,
   NANOS: 9,
+};
+/** How the format stores these logical types. */
+const PHYSICAL_TYPES: Readonly<Record<string, readonly string[]>> = {
+  TIMESTAMP: ["INT64"],
+  TIME: ["INT32", "INT64"],
+  DATE: ["INT32"],
+  UUID: ["FIXED_LEN_BYTE_ARRAY", "BYTE_ARRAY"],
+  FLOAT16: ["FIXED_LEN_BYTE_ARRAY"],
+  INTERVAL: ["FIXED_LEN_BYTE_ARRAY"],
 };
 const JULIAN_DAY_OF_1970 = 2_440_588n;
 const DAY_NANOS = 86_400_000_000_000n;
@@ -52,6 +63,11 @@ export function scalarOf(element: SchemaElement): Scalar {
     element;
   const [older, unit] = converted.split("_");
   const meaning = logical?.type ?? older;
+  if (PHYSICAL_TYPES[meaning]?.includes(type!) === false) {
+    throw new Error(
+      `column ${element.name} stores ${meaning} as ${type}, which is not supported`,
+    );
+  }
   const digits = DIGITS[logical && "unit" in logical ? logical.unit : unit];
   if (meaning === "TIMESTAMP") {
     return timestampOf(
@@ -114,6 +130,7 @@ export function scalarOf(element: SchemaElement): Scalar {
         type: STRING,
         convert: (bytes) => decodeUtf8(bytes),
         isOrdered: type === "BYTE_ARRAY",
+        isText: true,
       };
   }
   switch (type) {
