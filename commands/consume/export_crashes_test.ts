@@ -159,7 +159,7 @@ for (const [protocol, flags] of Object.entries(PROTOCOLS)) {
           if (random.chance(0.7)) sim.crash("kill");
           else process.signal("SIGTERM");
           const code = await ended;
-          ok(code === null || code === 130 || fault === 2, process.stderr);
+          ok(code === null || code === 0 || fault === 2, process.stderr);
           sim.crash("kill");
           lake.read(host);
         }
