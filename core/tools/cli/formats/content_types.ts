@@ -80,6 +80,9 @@ export function encodePlain(input: Uint8Array, type: PlainType): Uint8Array {
   throw new Error("it is not pairs of hexadecimal digits");
 }
 
+/** It begins the color codes of log lines. */
+const ESCAPE = 0x1b;
+
 export function hasNumberSize({ length }: Uint8Array): boolean {
   return length === 8 || length === 4 || length === 2;
 }
@@ -94,7 +97,7 @@ export function isBinary(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes[at];
     bits |= byte;
-    if (byte >= 0x20) continue;
+    if (byte >= 0x20 || byte === ESCAPE) continue;
     if (byte === 0 || mayBeNumber && (byte < 0x09 || byte > 0x0d)) return true;
   }
   return bits >= 0x80 && !isUtf8(bytes);
