@@ -22,7 +22,7 @@ const MEMORY_RATIO_MAX = 1.25;
 
 const kcat = `${await debianTool("kcat")} -q -b $KQ_BOOTSTRAP_SERVER ` +
   `-C -t t1 -e ${KCAT_READ_FLAGS} -J`;
-const copy = `${await duckdbPython()} $WORK/copy.py $WORK/out/all.parquet`;
+const copy = `${await duckdbPython()} $WORK/duck.py $WORK/out/all.parquet`;
 /** The same columns as kq's table, from kcat's envelope. */
 const COPY_SCRIPT = `import duckdb, sys
 duckdb.sql("SET enable_progress_bar = false")
@@ -35,7 +35,7 @@ duckdb.sql(f"""COPY (
 `;
 const time = await debianTool("/usr/bin/time", "time");
 await using bench = await shellBench(Deno.args[0] ?? "dist/kq");
-await Deno.writeTextFile(`${bench.work}/copy.py`, COPY_SCRIPT);
+await Deno.writeTextFile(`${bench.work}/duck.py`, COPY_SCRIPT);
 await writeOrders(`${bench.work}/in`, COUNT);
 await bench.run(
   "$KQ topic create t1 t10 late -p 12 -c retention.ms=-1 && $KQ produce t1 -k '|' $WORK/in",

@@ -19,5 +19,5 @@ export type Break = readonly [entry: string, ...allowed: (string | RegExp)[]];
 
 // deno-fmt-ignore
 export const BREAKS: readonly Break[] = [
-  ["into a new folder, without `-o` or `-f`", /^program manual_2\.0\.0: .*--output-dir lines/],
+  ["into a new folder, without `-o` or `-f`", /^program manual_2\.0\.0: .*--output-dir lines/, "interface: consume --output: default"],
 ];

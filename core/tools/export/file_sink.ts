@@ -73,6 +73,8 @@ export class FileSink implements GroupSink {
   #lastPartition: Partition | null = null;
   /** One write at a time keeps the commits in order, while reading continues. It never rejects. */
   #writing: Promise<void> = Promise.resolve();
+  /** The write before the last. Reading waits only for this one. */
+  #earlierWriting: Promise<void> = Promise.resolve();
   #failure: { readonly error: unknown; isThrown: boolean } | null = null;
   readonly #counts = { records: 0, files: 0 };
 
@@ -237,10 +239,10 @@ export class FileSink implements GroupSink {
     await this.#closeFiles(largest);
   }
 
-  /** Waits for the write in progress, and starts to write the open files and the offsets of these partitions. */
+  /** Queues the open ranges and the offsets of these partitions, as soon as no other write is queued. */
   async #closeFiles(states: readonly Partition[]): Promise<void> {
     if (states.length === 0) return;
-    await this.#writing;
+    await this.#earlierWriting;
     this.#throwFailure();
     const ranges: ClosedRange[] = [], offsets: OffsetToCommit[] = [];
     for (const state of states) {
@@ -256,7 +258,14 @@ export class FileSink implements GroupSink {
       state.open = state.announced = null;
       state.dueMs = Infinity;
     }
-    this.#writing = this.#write(ranges, offsets, this.#writtenPositions())
+    const positions = this.#writtenPositions();
+    this.#earlierWriting = this.#writing;
+    this.#writing = this.#writing
+      .then(async () => {
+        if (this.#failure === null) {
+          await this.#write(ranges, offsets, positions);
+        }
+      })
       .catch((error) => {
         this.#failure ??= { error, isThrown: false };
         this.calls.consumer.wakeup();

@@ -10,9 +10,8 @@ import type {
   PrintedHeader,
   PrintedRecord,
 } from "../cli/formats/printed_record.ts";
+import { PAGE_BYTES, type PagePool } from "../sinks/page_pool.ts";
 
-const PAGE_BITS = 15;
-const PAGE_BYTES = 1 << PAGE_BITS;
 const FIXED_BYTES = 33;
 /** The entry of a record in a list of addresses. */
 const ADDRESS_BYTES = 8;
@@ -29,7 +28,7 @@ const Flag = {
   value: 32,
 } as const;
 
-export interface Page {
+interface Page {
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
@@ -43,7 +42,7 @@ export class KeptRecords {
   #pagesBytes = 0;
   #at = PAGE_BYTES;
 
-  constructor(private readonly sparePages: Page[]) {}
+  constructor(private readonly pool: PagePool) {}
 
   get memoryBytes(): number {
     return this.#pagesBytes + ADDRESS_BYTES * this.count;
@@ -100,19 +99,18 @@ export class KeptRecords {
 
   release(): void {
     for (const page of this.pages.splice(0)) {
-      if (page.bytes.length === PAGE_BYTES) this.sparePages.push(page);
+      if (page.bytes.length === PAGE_BYTES) this.pool.give(page.bytes);
     }
   }
 
   /** A larger record gets a page of its own size. */
   #addPage(sizeBytes: number): void {
-    let page = sizeBytes > PAGE_BYTES ? undefined : this.sparePages.pop();
-    if (page === undefined) {
-      const bytes = new Uint8Array(Math.max(sizeBytes, PAGE_BYTES));
-      page = { bytes, view: new DataView(bytes.buffer) };
-    }
-    this.pages.push(page);
-    this.#pagesBytes += page.bytes.length;
+    const bytes = sizeBytes > PAGE_BYTES
+      ? new Uint8Array(sizeBytes)
+      : this.pool.take();
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.pages.push({ bytes, view });
+    this.#pagesBytes += bytes.length;
     this.#at = 0;
   }
 }

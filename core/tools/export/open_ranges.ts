@@ -2,8 +2,9 @@
 
 import type { PrintedRecord } from "../cli/formats/printed_record.ts";
 import type { Batch, Batches } from "../sinks/batch.ts";
+import { PagePool } from "../sinks/page_pool.ts";
 import { folderOf, periodOf, type TimeFolders } from "./file_names.ts";
-import { KeptRecord, KeptRecords, type Page } from "./kept_records.ts";
+import { KeptRecord, KeptRecords } from "./kept_records.ts";
 
 export type FileContent = Pick<Batch, "deliver" | "deliverParts">;
 
@@ -81,13 +82,13 @@ export function keptRanges(
   timeFolders: TimeFolders | null,
   encode: FileEncoder,
 ): RangeFormat {
-  const sparePages: Page[] = [];
+  const pool = new PagePool();
   const ranges = new Set<KeptRange>();
   const others = () => [...ranges].flatMap((range) => range.parts);
   return {
     open() {
       const range: KeptRange = new KeptRange(
-        new KeptRecords(sparePages),
+        new KeptRecords(pool),
         timeFolders,
         (file) => encode(file, others),
         () => ranges.delete(range),

@@ -1,16 +1,13 @@
 // Records that are formatted in memory as one document: a file of an export, or a command's input.
-// The memory is reused, so that it does not depend on when garbage is collected.
 
-import { KIB } from "../../platform/base/units.ts";
 import type { PrintedRecord } from "../cli/formats/printed_record.ts";
 import { PrintBuffer } from "../cli/print_buffer.ts";
+import { PAGE_BYTES, PagePool } from "./page_pool.ts";
 import type { PrinterOutput, RecordPrinter } from "./record_printer.ts";
-
-const PAGE_BYTES = 32 * KIB;
 
 /** Creates batches of one format, and keeps the memory of those that are gone. */
 export class Batches {
-  readonly sparePages: Uint8Array[] = [];
+  readonly pool: PagePool = new PagePool();
   readonly spareDocuments: PrintBuffer[] = [];
 
   constructor(readonly printerFor: (out: PrinterOutput) => RecordPrinter) {}
@@ -58,7 +55,7 @@ export class Batch implements PrinterOutput {
       return await use([...this.#pages, this.buffer.take()]);
     } finally {
       for (const page of this.#pages.splice(0)) {
-        this.#owner.sparePages.push(page);
+        this.#owner.pool.give(page);
       }
     }
   }
@@ -86,7 +83,7 @@ export class Batch implements PrinterOutput {
     const bytes = buffer.reserve(0);
     let at = 0;
     for (; at + PAGE_BYTES <= buffer.sizeBytes; at += PAGE_BYTES) {
-      const page = this.#owner.sparePages.pop() ?? new Uint8Array(PAGE_BYTES);
+      const page = this.#owner.pool.take();
       page.set(bytes.subarray(at, at + PAGE_BYTES));
       this.#pages.push(page);
     }

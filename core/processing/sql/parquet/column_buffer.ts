@@ -97,6 +97,20 @@ export class ColumnBuffer {
     this.sizeBytes = at + count;
   }
 
+  /** Makes the only value, which has no level yet, that of all rows of a top-level column. */
+  repeat(rowCount: number): void {
+    const endBytes = rowCount * this.sizeBytes;
+    this.reserve(endBytes);
+    for (let at = this.sizeBytes; at < endBytes; at *= 2) {
+      this.data.copyWithin(at, 0, Math.min(at, endBytes - at));
+    }
+    this.sizeBytes = endBytes;
+    if (this.#levels.length < rowCount) {
+      this.#levels = new Uint16Array(rowCount);
+    }
+    this.#levels.fill(1, 0, this.entryCount = rowCount);
+  }
+
   /** Drops the entries of the last row, if it is beyond `rowCount`. */
   truncate(rowCount: number): void {
     if (this.#rowCount === rowCount) return;
@@ -145,8 +159,9 @@ export class ColumnBuffer {
         : step === 4
         ? view.getInt32(at, true)
         : view.getInt32(at + 4, true) * HIGH + view.getUint32(at, true);
-      min = Math.min(min, value);
-      max = Math.max(max, value);
+      if (Number.isNaN(value)) return undefined;
+      if (value < min) min = value;
+      if (value > max) max = value;
     }
     const isExact = isDouble ? Number.isFinite : Number.isSafeInteger;
     if (!isExact(min) || !isExact(max)) return undefined;

@@ -51,7 +51,8 @@ export class ColumnNode {
   readonly children: ColumnNode[] = [];
   readonly byField = new Map<string, ColumnNode>();
   /** The field's name in quotes. */
-  readonly label: Uint8Array;
+  readonly label: DataView;
+  readonly labelBytes: number;
   /** The fields that were first in the last object, and that followed this one. */
   first: ColumnNode | null = null;
   next: ColumnNode | null = null;
@@ -88,7 +89,9 @@ export class ColumnNode {
     }
     this.buffers = [...own, ...this.children.flatMap(({ buffers }) => buffers)];
     this.buffer = this.buffers[0];
-    this.label = encodeUtf8(quoted(field ?? ""));
+    const label = encodeUtf8(quoted(field ?? ""));
+    this.label = new DataView(label.buffer, label.byteOffset, label.length);
+    this.labelBytes = label.length;
     const codes: Record<string, number> = { STRING, BIGINT, DOUBLE, STRUCT };
     this.code = inner !== null
       ? LIST
@@ -113,8 +116,9 @@ export class JsonColumns {
   /** The starts and ends of the scalars whose text `scalarText` restores from their columns. */
   readonly spans: number[] = [];
   spansLength = 0;
-  #bytes: Uint8Array = new Uint8Array(0);
-  #view: DataView = new DataView(this.#bytes.buffer);
+  /** The memory of the last value. */
+  bytes: Uint8Array = new Uint8Array(0);
+  view: DataView = new DataView(this.bytes.buffer);
   #end = 0;
   #hasSchema = false;
   #objectCount = 0;
@@ -139,9 +143,9 @@ export class JsonColumns {
     end: number,
     hasSchema: boolean,
   ): number {
-    if (bytes !== this.#bytes) {
-      this.#bytes = bytes;
-      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    if (bytes !== this.bytes) {
+      this.bytes = bytes;
+      this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     }
     this.#end = end;
     this.#hasSchema = hasSchema;
@@ -162,7 +166,7 @@ export class JsonColumns {
   }
 
   #value(node: ColumnNode, at: number, repetition: number): number {
-    const first = this.#bytes[at];
+    const first = this.bytes[at];
     if (first === LETTER_N) {
       node.skip(repetition, node.definition - 1);
       return this.#isNull(at) ? at + 4 : Fit.NONE;
@@ -179,7 +183,7 @@ export class JsonColumns {
   }
 
   #object(node: ColumnNode, at: number, repetition: number): number {
-    const bytes = this.#bytes, number = ++this.#objectCount;
+    const bytes = this.bytes, number = ++this.#objectCount;
     if (bytes[at++] !== OPEN_OBJECT) return Fit.NONE;
     if (bytes[at] <= SPACE) at = afterBlanks(bytes, at);
     let previous: ColumnNode | null = null, count = 0;
@@ -188,8 +192,8 @@ export class JsonColumns {
       let child: ColumnNode | null = previous === null
         ? node.first
         : previous.next;
-      if (child !== null && this.#has(at, child.label)) {
-        at += child.label.length;
+      if (child !== null && this.#hasLabel(at, child)) {
+        at += child.labelBytes;
       } else {
         if (bytes[at] !== QUOTE) return Fit.NONE;
         const start = at;
@@ -227,7 +231,7 @@ export class JsonColumns {
 
   /** An array or a map. */
   #list(node: ColumnNode, at: number, repetition: number): number {
-    const bytes = this.#bytes, item = node.children[0];
+    const bytes = this.bytes, item = node.children[0];
     const keys = node.type.kind === "MAP" ? new Set<string>() : null;
     const open = keys === null ? OPEN_ARRAY : OPEN_OBJECT, close = open + 2;
     if (bytes[at++] !== open) return Fit.NONE;
@@ -258,10 +262,10 @@ export class JsonColumns {
   }
 
   #string(node: ColumnNode, start: number): number {
-    const { buffer } = node, bytes = this.#bytes, end = this.#end;
+    const { buffer } = node, bytes = this.bytes, end = this.#end;
     if (start >= end) return Fit.NONE;
     buffer.reserve(end - start + 8);
-    const source = this.#view, { data, view } = buffer;
+    const source = this.view, { data, view } = buffer;
     const first = buffer.sizeBytes + 4;
     let at = start + 1, to = first, bits = 0;
     // Four bytes at a time, while none is a quote, a backslash or a control character.
@@ -292,7 +296,7 @@ export class JsonColumns {
 
   /** Takes the numbers that have few digits, no exponent, and the shortest spelling. */
   #number(node: ColumnNode, start: number): number {
-    const bytes = this.#bytes, isNegative = bytes[start] === MINUS;
+    const bytes = this.bytes, isNegative = bytes[start] === MINUS;
     const digitsAt = isNegative ? start + 1 : start;
     let at = digitsAt, value = 0, digit = 0, placeCount = 0;
     for (; (digit = bytes[at] - ZERO) >= 0 && digit < 10; at++) {
@@ -318,7 +322,7 @@ export class JsonColumns {
   }
 
   #rareScalar({ type, buffer }: ColumnNode, start: number): number {
-    const bytes = this.#bytes, end = valueEnd(bytes, start);
+    const bytes = this.bytes, end = valueEnd(bytes, start);
     if (end > this.#end) return Fit.NONE;
     const text = sliceText(bytes, start, end), isString = text[0] === '"';
     if (
@@ -373,25 +377,22 @@ export class JsonColumns {
   /** Nulls and empty containers say nothing about a field's type, and lose nothing without a column. */
   #valueWithoutColumn(at: number): number {
     if (this.#isNull(at)) return at + 4;
-    const end = valueEnd(this.#bytes, at);
-    const value = JSON.parse(decodeUtf8(this.#bytes.subarray(at, end)));
+    const end = valueEnd(this.bytes, at);
+    const value = JSON.parse(decodeUtf8(this.bytes.subarray(at, end)));
     return isEmpty(value) ? end : Fit.NEW_FIELD;
   }
 
   #isNull(at: number): boolean {
-    return at + 4 <= this.#end && this.#view.getInt32(at) === 0x6e756c6c;
+    return at + 4 <= this.#end && this.view.getInt32(at) === 0x6e756c6c;
   }
 
-  #has(at: number, label: Uint8Array): boolean {
-    const bytes = this.#bytes;
-    for (let i = 0; i < label.length; i++) {
-      if (bytes[at + i] !== label[i]) return false;
-    }
-    return true;
+  #hasLabel(at: number, { label, labelBytes }: ColumnNode): boolean {
+    return at + labelBytes <= this.#end &&
+      isSame(this.view, at, label, 0, labelBytes);
   }
 
   #text(start: number, end: number): string {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     if (bytes[start] !== QUOTE) throw new SyntaxError("expected a string");
     for (let at = start; at < end; at++) {
       if (bytes[at] < SPACE) throw new SyntaxError("a control character");
@@ -408,6 +409,23 @@ export class JsonColumns {
 /** The JSON of a value that was read from a column, for a span of `JsonColumns`. */
 export function scalarText(type: ColumnType, value: unknown): string {
   return type.kind === "STRING" ? quoted(value as string) : String(value);
+}
+
+export function isSame(
+  a: DataView,
+  aAt: number,
+  b: DataView,
+  bAt: number,
+  count: number,
+): boolean {
+  let i = 0;
+  for (; i + 4 <= count; i += 4) {
+    if (a.getInt32(aAt + i, true) !== b.getInt32(bAt + i, true)) return false;
+  }
+  for (; i < count; i++) {
+    if (a.getUint8(aAt + i) !== b.getUint8(bAt + i)) return false;
+  }
+  return true;
 }
 
 /** Unlike `skipBlanks`, it stops at the control characters that JSON forbids. */

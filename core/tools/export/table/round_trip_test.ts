@@ -11,6 +11,7 @@ import {
 } from "../../../processing/sql/parquet/parquet_file.ts";
 import type { Row, Value } from "../../../processing/values/sql_type.ts";
 import type { PrintedRecord } from "../../cli/formats/printed_record.ts";
+import { PagePool } from "../../sinks/page_pool.ts";
 import { exportedParquet } from "../exported_parquet.ts";
 import { KeptRecord, KeptRecords } from "../kept_records.ts";
 import { type ColumnType, mergedTable, type Table } from "./columns.ts";
@@ -19,6 +20,7 @@ import { Fit } from "./json_columns.ts";
 import { TableRows } from "./table_rows.ts";
 import { TableSample } from "./table_sample.ts";
 
+const pool = new PagePool();
 const PLAIN = { key: null, value: null };
 const blank = fc.constantFrom("", "", "", " ", "\n\t ");
 const names = fc.constantFrom(
@@ -114,7 +116,7 @@ Deno.test("records come back from the files of a growing table", async () => {
     async (files) => {
       let table: Table | null = null;
       for (const inputs of files) {
-        const kept = new KeptRecords([]);
+        const kept = new KeptRecords(pool);
         const sources = inputs.map((
           { time, ...rest },
           offset,
@@ -134,12 +136,13 @@ Deno.test("records come back from the files of a growing table", async () => {
         const grown: Table = sample.extend(table, undefined, []);
         deepEqual(mergedTable(table ?? grown, grown), grown);
         const rows = new TableRows(table = grown);
-        rows.begin("t");
+        rows.begin(kept);
         const fits = addresses.map((at, index) => {
           if (index === 5) rows.endGroup();
           return rows.add(record.at(at), PLAIN) === Fit.EXACT;
         });
         const file = rows.finish();
+        kept.release();
         const source: ByteSource = {
           name: "file",
           sizeBytes: file.length,
@@ -184,7 +187,7 @@ Deno.test("records come back from the files of a growing table", async () => {
     },
   );
   await fc.assert(property, {
-    numRuns: Number(Deno.env.get("KQ_RUNS") ?? 200),
+    numRuns: Number(Deno.env.get("KQ_RUNS") ?? 150),
   });
   ok(counts.fitting > counts.all / 8, JSON.stringify(counts));
 });

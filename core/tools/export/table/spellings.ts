@@ -12,7 +12,7 @@ import {
 import type { Value } from "../../../processing/values/sql_type.ts";
 import { PrintBuffer } from "../../cli/print_buffer.ts";
 import type { Column, ColumnType, Table } from "./columns.ts";
-import { scalarText } from "./json_columns.ts";
+import { isSame, type JsonColumns, scalarText } from "./json_columns.ts";
 
 /** The key of `TableMetadata` in a file's footer. */
 export const METADATA_KEY = "kq.export";
@@ -59,29 +59,23 @@ export class SpellingWriter {
   }
 
   /** Keeps the JSON without its spans, unless that is the last template again. */
-  template(
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-    { spans, spansLength }: { spans: number[]; spansLength: number },
-  ): void {
-    const out = this.#out, known = out.reserve(end - start + 4);
-    const to = out.sizeBytes + 4;
-    let size = 0, differs = 0, last = this.#templateAt;
+  template(json: JsonColumns, start: number, end: number): void {
+    if (this.#isLastTemplate(json, start, end)) return;
+    const out = this.#out, { spans, spansLength, bytes } = json;
+    const target = out.reserve(end - start + 4), first = out.sizeBytes + 4;
+    let to = first;
     for (let index = 0, at = start;; index += 2) {
       const stop = index < spansLength ? spans[index] : end;
-      for (; at < stop; at++) {
-        differs |= known[last++] ^ (known[to + size++] = bytes[at]);
-      }
+      while (at < stop) target[to++] = bytes[at++];
       if (index >= spansLength) break;
-      differs |= known[last++] ^ (known[to + size++] = HOLE);
+      target[to++] = HOLE;
       at = spans[index + 1];
     }
-    if (differs === 0 && size === this.#templateBytes) return;
-    known[this.#rowAt] |= Part.TEMPLATE;
-    out.view.setInt32(to - 4, size, true);
-    out.sizeBytes = to + size;
-    [this.#templateAt, this.#templateBytes] = [to, size];
+    target[this.#rowAt] |= Part.TEMPLATE;
+    out.view.setInt32(first - 4, to - first, true);
+    out.sizeBytes = to;
+    this.#templateAt = first;
+    this.#templateBytes = to - first;
   }
 
   /** The value is the text or the bytes of its own column. */
@@ -89,6 +83,22 @@ export class SpellingWriter {
     if (this.#templateBytes === 0) return;
     this.#part(Part.TEMPLATE, new Uint8Array(0));
     this.#templateBytes = 0;
+  }
+
+  #isLastTemplate(json: JsonColumns, at: number, end: number): boolean {
+    const { spans, spansLength, view } = json, known = this.#out.view;
+    let last = this.#templateAt;
+    const lastEnd = last + this.#templateBytes;
+    for (let index = 0;; index += 2) {
+      const count = (index < spansLength ? spans[index] : end) - at;
+      if (last + count > lastEnd || !isSame(view, at, known, last, count)) {
+        return false;
+      }
+      last += count;
+      if (index >= spansLength) return last === lastEnd;
+      if (last === lastEnd || known.getUint8(last++) !== HOLE) return false;
+      at = spans[index + 1];
+    }
   }
 
   #part(part: number, bytes: Uint8Array): void {

@@ -112,7 +112,7 @@ class TableFiles {
   ): Promise<{ unfit: Unfit; novel: number[] }> {
     const unfit = { count: 0, first: "" }, novel: number[] = [];
     const record = new KeptRecord(kept);
-    rows.begin(kept.topic);
+    rows.begin(kept);
     for (let index = 0; index < addresses.length; index++) {
       if (rows.isGroupFull) {
         rows.endGroup();

@@ -1,5 +1,6 @@
 // Encodes records as Parquet files with the columns of one table.
 
+import type { TopicPartition } from "../../../client/metadata.ts";
 import { encodeUtf8, isUtf8 } from "../../../platform/base/bytes.ts";
 import { MIB } from "../../../platform/base/units.ts";
 import { compress } from "../../../platform/compress/codecs.ts";
@@ -49,6 +50,7 @@ export class TableRows {
   readonly #groupRowCountMax: number;
   #blocks: TableMetadata["spellings"][number][] = [];
   #topic: Uint8Array = new Uint8Array(0);
+  #partition = 0;
   #rowCount = 0;
   #inputBytes = 0;
 
@@ -71,24 +73,20 @@ export class TableRows {
   }
 
   /** Begins a file, and drops what is left of another. */
-  begin(topic: string): void {
+  begin({ topic, partition }: TopicPartition): void {
     this.#writer.begin();
     this.#spellings.take();
     this.#topic = encodeUtf8(topic);
+    this.#partition = partition;
     this.#blocks = [];
     this.#rowCount = this.#inputBytes = 0;
   }
 
   /** @returns A value of `Fit`. Unless it is `EXACT`, the record's value went whole into `_raw`. */
   add(record: KeptRecord, content: RecordContent): number {
-    const { topic, partition, offset, timestamp, tombstone, raw } =
-      this.#buffers;
+    const { offset, timestamp, tombstone, raw } = this.#buffers;
     const { timestampMs, valueSize } = record, { root } = this.#json;
     this.#spellings.begin();
-    topic.level(0, 1);
-    topic.bytes(this.#topic);
-    partition.level(0, 1);
-    partition.int32(record.partition);
     offset.level(0, 1);
     offset.int64(record.offset);
     const isTime = timestampMs >= 0 && timestampMs <= TIME_MS_MAX;
@@ -118,6 +116,10 @@ export class TableRows {
 
   endGroup(): void {
     if (this.#rowCount === 0) return;
+    const { topic, partition } = this.#buffers;
+    topic.bytes(this.#topic);
+    partition.int32(this.#partition);
+    for (const each of [topic, partition]) each.repeat(this.#rowCount);
     this.#writer.writeGroup(this.#rowCount);
     const spellings = this.#spellings.take();
     const block = compress("zstd", spellings, { level: 1 });
@@ -178,7 +180,7 @@ export class TableRows {
     const end = valueAt + record.valueSize;
     const fit = json.add(json.root, bytes, valueAt, end, false);
     if (fit === Fit.EXACT) {
-      this.#spellings.template(bytes, valueAt, end, json);
+      this.#spellings.template(json, valueAt, end);
       return fit;
     }
     if (json.root.children.length === 0) return Fit.NEW_FIELD;
