@@ -1,8 +1,10 @@
-// Every command line that a message or a help text proposes uses flags that exist.
+// Every command line or flag that a message or a help text proposes exists.
 
 import { deepEqual, ok } from "node:assert/strict";
 import { allFlags } from "../core/tools/cli/args/flags.ts";
 import { flagNames } from "../core/tools/cli/args/parse_args.ts";
+import { reachableTexts } from "../core/testing/reachable_texts.ts";
+import { kafkaScripts } from "./kafka_scripts/mod.ts";
 import { commands } from "./mod.ts";
 
 /** A command's words, up to the first punctuation or lowercase word after its arguments. */
@@ -44,6 +46,58 @@ Deno.test("no message proposes a flag that its command lacks", async () => {
   }
   ok(count > 100);
   deepEqual(found, []);
+});
+
+/** A flag that is proposed without a command. */
+const ADVICE =
+  /(?:\b(?:add|pass|use|omit|or|with|needs)|;) (--[a-z][a-zA-Z.-]*[a-z])/g;
+
+/** By file. The code proposes these flags only to the commands that have them, or says whose they are. */
+const CONDITIONAL_ADVICE: Readonly<Record<string, readonly string[]>> = {
+  "add.ts": ["--faults"],
+  "apply.ts": ["--plan-only"],
+  "confirmation.ts": ["--yes"],
+  "ensemble_files.ts": ["--client-port"],
+  "name_patterns.ts": ["--regex"],
+  "offset_changes.ts": ["--allow-partial", "--share"],
+  "read_plan.ts": ["--group"],
+  "schema_lookups.ts": ["--schema"],
+  "share_group_setup.ts": ["--discard"],
+  "topics.ts": ["--backup"],
+};
+
+Deno.test("no message that a command or a script can reach advises a flag that it lacks", async () => {
+  const found = new Set<string>();
+  let count = 0;
+  const tables = { ".": commands, "kafka_scripts": kafkaScripts };
+  for (const [folder, table] of Object.entries(tables)) {
+    for (const { name, load } of table) {
+      const { flags, args } = (await load()).default;
+      const known = Object.entries(allFlags(flags))
+        .flatMap(([name, row]) => flagNames(name, row))
+        .concat(args.map(({ flag }) => `--${flag}`));
+      const [, file] = /import\("(.*)"\)/.exec(String(load))!;
+      const texts = reachableTexts(
+        `${import.meta.dirname}/${folder}/${file}`,
+        // `run.ts` and the tables lead to every command.
+        (path) =>
+          /\/(commands|core\/tools)\//.test(path) &&
+          !/\/(cli\/run|mod)\.ts$/.test(path),
+      );
+      for (const { path, text } of texts) {
+        const allowed = CONDITIONAL_ADVICE[path.split("/").at(-1)!] ?? [];
+        for (const { 1: flag, index } of text.matchAll(ADVICE)) {
+          count++;
+          if (
+            !known.includes(flag) && !allowed.includes(flag) &&
+            !/\bkq [a-z]/.test(text.slice(0, index))
+          ) found.add(`${name}: ${path}: ${text.trim()}`);
+        }
+      }
+    }
+  }
+  ok(count > 500);
+  deepEqual([...found], []);
 });
 
 const DESTRUCTIVE =

@@ -99,6 +99,7 @@ export default command({
     "kq cluster events --kind cluster,partitions -o json",
     "kq cluster events --since 0s --follow",
   ],
+  isEndless: ({ follow }) => follow,
   run: (context, { flags }) => {
     const { topic, group, client, follow } = flags;
     const nowMs = Math.floor(context.host.clock.wallMs());

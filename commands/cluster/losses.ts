@@ -7,6 +7,7 @@ import {
 } from "../../core/tools/health/data_losses.ts";
 import {
   connectionFlags,
+  needlessYesFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
@@ -30,6 +31,7 @@ export default command({
       kind: "switch",
       doc: "Remove the listed losses from the cluster's record",
     },
+    ...needlessYesFlags,
     ...outputFlags,
     ...connectionFlags,
   },

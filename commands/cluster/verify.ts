@@ -4,6 +4,7 @@ import { command } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   listingFlags,
+  needlessYesFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
@@ -42,6 +43,7 @@ export default command({
       doc: "Read each replica at most this fast, such as 50MB/s",
     },
     ...listingFlags,
+    ...needlessYesFlags,
     ...outputFlags,
     ...connectionFlags,
   },

@@ -348,6 +348,8 @@ async function resetOffsets(
     "offset",
     "reset",
     "--output=json",
+    // Kafka's tool moves to the end without asking.
+    "--force",
     ...kind === "share" ? ["--share"] : [],
     ...passOn(given, ...keysOf(RESET_FLAGS)),
   ]);

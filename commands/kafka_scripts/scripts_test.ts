@@ -2,6 +2,7 @@
 
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import { runScript } from "../../core/tools/cli/run_script.ts";
 import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { ZERO_UUID } from "../../core/replication/metadata/uuid.ts";
@@ -40,6 +41,53 @@ async function script(
   }, kafkaScripts);
   return { code, out: process.stdout, err: process.stderr };
 }
+
+Deno.test("a reset moves to the end without asking, and advises no flag of kq's", () =>
+  withBrokers(1, async (world) => {
+    await script(world, "kafka-topics.sh --create --topic t");
+    await script(world, "kafka-console-producer.sh --topic t", "a\nb\nc\n");
+    const reset =
+      "kafka-consumer-groups.sh --group g --topic t --reset-offsets";
+    for (
+      const target of [
+        "--to-offset 999",
+        "--to-datetime 2999-01-01T00:00:00.000",
+        "--shift-by 999",
+      ]
+    ) {
+      equal((await script(world, `${reset} --to-earliest --execute`)).code, 0);
+      for (const action of ["--dry-run", "--execute"]) {
+        const { code, out, err } = await script(
+          world,
+          `${reset} ${target} ${action}`,
+        );
+        equal(code, 0, err);
+        match(out, /^g +t +0 +3$/m);
+        doesNotMatch(err, /--force/);
+      }
+      match(
+        (await script(world, "kafka-consumer-groups.sh --group g --describe"))
+          .out,
+        /^g +t +0 +3 +3 +0 /m,
+      );
+    }
+    const member = new FakeProcess();
+    const running = runScript(
+      "kafka-console-consumer.sh --topic t --group g --bootstrap-server b1:9092"
+        .split(" "),
+      { host: world.host(1), process: member, table: commands },
+      kafkaScripts,
+    );
+    await sleep(world.host(1).clock, 10_000);
+    const { out, err } = await script(
+      world,
+      `${reset} --to-earliest --execute`,
+    );
+    match(out, /only be reset if the group 'g' is inactive/);
+    doesNotMatch(err, /--live/);
+    member.signal("SIGTERM");
+    equal(await running, 143);
+  }));
 
 Deno.test("the scripts accept the flags of older Kafka releases, and any form of their name", () =>
   withBrokers(1, async (world) => {

@@ -87,6 +87,7 @@ export default command({
     "kq top --view groups --sort lag",
     "kq top --once -o json",
   ],
+  isEndless: ({ once }) => !once,
   run: async (context, { flags }) => {
     const { output, once, interval = INTERVAL_MS, filter = "" } = flags;
     if (interval < INTERVAL_MIN_MS) {

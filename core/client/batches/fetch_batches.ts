@@ -1,6 +1,7 @@
 // Fetches that return batches as they are stored in the log, and the lookups that need
 // only a single fetch.
 
+import { repairAdvice } from "../corruption_advice.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
 import { NO_BYTES } from "../../platform/base/bytes.ts";
 import { MIB } from "../../platform/base/units.ts";
@@ -215,6 +216,7 @@ export async function* recordsFrom(
       fetchOffset: offset,
       aborted,
       checksCrcs: true,
+      repairAdvice: () => repairAdvice(cluster, place),
     });
     for (let chunk; (chunk = data.take(Infinity)) !== null;) {
       const records = chunk.records.filter((record) => record.offset < end);

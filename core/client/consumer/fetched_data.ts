@@ -7,6 +7,7 @@
 //
 // Source: Kafka protocol guide, "Fetch API"; KIP-98 (aborted transactions).
 
+import { readerAdvice } from "../corruption_advice.ts";
 import {
   batchIsControl,
   batchIsTransactional,
@@ -63,6 +64,8 @@ export interface FetchedDataOptions {
   readonly unpack?: DecodeBatchOptions["unpack"];
   /** Called for the batches of transactions, if `aborted` is `null`. */
   readonly onTransactional?: (batch: TransactionalBatch) => void;
+  /** Called for the error about a corrupt batch. */
+  readonly repairAdvice?: () => string | null;
 }
 
 /** The bytes of one partition from one response. */
@@ -79,6 +82,7 @@ export class FetchedData implements TopicPartition {
   /** Producers whose aborted transaction spans the current position. */
   readonly #abortedProducers = new Set<number>();
   readonly #onTransactional: FetchedDataOptions["onTransactional"];
+  readonly #repairAdvice: FetchedDataOptions["repairAdvice"];
   #position = 0;
   /** The end offset of the batch before `#position`. */
   #previousEndOffset = -1;
@@ -100,6 +104,7 @@ export class FetchedData implements TopicPartition {
     this.#nextOffset = options.fetchOffset;
     this.#bytes = bytes;
     this.#onTransactional = options.onTransactional;
+    this.#repairAdvice = options.repairAdvice;
     this.#decoding = {
       checkCrc: options.checksCrcs,
       read: options.readRecord,
@@ -253,10 +258,13 @@ export class FetchedData implements TopicPartition {
 
   #located(error: unknown): unknown {
     if (!(error instanceof KafkaError)) return error;
+    const repair = error.errorName === "CORRUPT_MESSAGE"
+      ? this.#repairAdvice?.()
+      : null;
     return new KafkaError(
       error.errorName,
       `Cannot read ${partitionKey(this)} at offset ${this.#nextOffset}: ` +
-        `${error.message} Seek past it to continue.`,
+        `${error.message} ${readerAdvice(repair ?? null)}`,
       { cause: error },
     );
   }

@@ -19,6 +19,7 @@ import {
 import type { Infer } from "../../platform/wire/kafka/schema.ts";
 import { asError, errorOfCode, isTransient } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
+import { readerAdvice, repairAdvice } from "../corruption_advice.ts";
 import type { ConsumerSettings } from "./consumer_settings.ts";
 import {
   type FetchPartition,
@@ -397,6 +398,7 @@ export class Fetcher {
         readRecord,
         unpack: this.#parts.settings.unpackMemory?.unpack,
         onTransactional: position.onTransactional,
+        repairAdvice: () => repairAdvice(this.#parts.cluster, position),
       }),
     );
   }
@@ -444,7 +446,9 @@ export class Fetcher {
       position.error = new KafkaError(
         error.errorName,
         `Cannot fetch ${partitionKey(position)} at offset ${fetchOffset}: ` +
-          error.message + (isCorrupt ? " Seek past it to continue." : ""),
+          error.message + (isCorrupt
+            ? ` ${readerAdvice(repairAdvice(cluster, position))}`
+            : ""),
       );
       return;
     }

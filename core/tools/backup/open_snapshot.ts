@@ -307,7 +307,7 @@ class TimeCut {
       return { ...base ?? later, partitions, incompletePartitions };
     }
     const reason = "it has transactions, which a cut by timestamp could " +
-      "tear; --allow-torn-transactions accepts that";
+      "tear; kq backup restore --allow-torn-transactions accepts that";
     if (before !== null) return keepEarlier(reason);
     throw new ExitError(
       ExitCode.REFUSED,
@@ -330,7 +330,7 @@ class TimeCut {
     if (older !== null) {
       this.source.job.note(
         `warning: ${name} has timestamps out of order: offset ${endOffset} is after the time, ` +
-          `so older records from offset ${older} on are left out; a later --until includes them`,
+          `so older records from offset ${older} on are left out; a later time includes them`,
       );
     }
     if (first === undefined) return open(second, endOffset);

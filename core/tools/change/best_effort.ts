@@ -15,7 +15,7 @@ export async function bestEffort<T>(
       cluster.host.clock,
       timeoutMs,
       Promise.resolve(read()),
-      () => new Error(`no result within ${timeoutMs} ms (half of --timeout)`),
+      () => new Error(`no result within ${timeoutMs} ms (half of the timeout)`),
     );
   } catch (error) {
     return asError(error);

@@ -88,6 +88,8 @@ interface Command<T extends FlagRows = FlagRows> {
   readonly examples: readonly string[];
   /** True if the command shuts down cleanly by itself when interrupted; others are abandoned. */
   readonly finishesItself?: boolean;
+  /** Whether it prints until it is stopped, and has nothing to clean up. SIGTERM then ends it with exit code 0. */
+  readonly isEndless?: (flags: FlagValues<T>) => boolean;
   /** True for a server. SIGQUIT does not end it, because operators of a JVM send that for a thread dump. */
   readonly isServer?: boolean;
   /** True if each item gets its own result. An error in another lookup, such as for an unrelated topic, is then only a warning. */
@@ -122,7 +124,8 @@ interface Command<T extends FlagRows = FlagRows> {
  * A command with any flags, as stored in the table. The parser builds the flags from the
  * same rows that type the function, so their type can be erased here.
  */
-export interface AnyCommand extends Omit<Command, "run"> {
+export interface AnyCommand extends Omit<Command, "run" | "isEndless"> {
+  readonly isEndless?: (flags: { readonly [name: string]: unknown }) => boolean;
   readonly run: (
     context: CommandContext,
     input: {

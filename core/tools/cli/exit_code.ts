@@ -17,8 +17,12 @@ export const ExitCode = {
   /** `kq apply --dry-run`: the cluster differs from the file. */
   DRIFT: 6,
   UNREACHABLE: 7,
+  /** After SIGTERM, the program exits with `TERMINATED_EXIT_CODE` instead. */
   INTERRUPTED: 130,
 } as const;
+
+/** SIGTERM has ended a job before it was complete. */
+export const TERMINATED_EXIT_CODE = 143;
 
 const REJECTIONS: ReadonlySet<string> = new Set([
   "TOPIC_ALREADY_EXISTS",

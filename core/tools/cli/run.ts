@@ -12,7 +12,7 @@ import type {
   CommandTable,
 } from "./command.ts";
 import { readReply } from "./confirmation.ts";
-import { ExitCode, exitCodeOf } from "./exit_code.ts";
+import { ExitCode, exitCodeOf, TERMINATED_EXIT_CODE } from "./exit_code.ts";
 import { FormulaGuard } from "../../platform/base/csv.ts";
 import { Output } from "./output.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
@@ -89,7 +89,12 @@ async function runLine(
     if (world.throwsErrors) throw error;
     return report(error, `kq ${route.entry.name}`, argv, world.process);
   }
-  const interruption = listenForInterrupts(world, command, rest);
+  const interruption = listenForInterrupts(
+    world,
+    command,
+    rest,
+    parsed !== null && command.isEndless?.(parsed.flags) === true,
+  );
   const isChanging = "dry-run" in command.flags ||
     route.entry.name.endsWith(".sh");
   const changes = isChanging && !command.isServer
@@ -331,7 +336,7 @@ async function runCommand(
     stopIfIncomplete: () => {
       stopIfNotChecked();
       if (!isIncomplete || flags["allow-partial"]) return;
-      const remedy = "allow-partial" in flags
+      const remedy = "allow-partial" in flags && world.scriptPath === undefined
         ? "; --allow-partial changes the rest"
         : "";
       throw new ExitError(ExitCode.FAILED, `nothing was changed${remedy}`);
@@ -393,7 +398,7 @@ interface Interruption {
   /** Resolves with an exit code when the command should be abandoned. */
   readonly cutShort: Promise<number>;
   readonly limitShutdown: () => void;
-  /** After a hangup, the shell's code for that signal replaces the command's own. */
+  /** After a hangup, or a SIGTERM that has interrupted the job, the shell's code for that signal replaces the command's own. */
   exitCode(own: number): number;
   stop(): void;
 }
@@ -403,6 +408,7 @@ function listenForInterrupts(
   { process, host: { clock } }: World,
   command: AnyCommand,
   argv: readonly string[],
+  isEndless: boolean,
 ): Interruption {
   const isSupervised = command.supervisedFlag !== undefined &&
     argv.includes(command.supervisedFlag);
@@ -426,7 +432,8 @@ function listenForInterrupts(
     controller.abort(name);
     if (!isFirst && name === "SIGTERM" && isSupervised) return;
     if (!isFirst || !command.finishesItself) {
-      resolve(name === "SIGINT" ? ExitCode.INTERRUPTED : 143);
+      const terminated = isEndless ? ExitCode.DONE : TERMINATED_EXIT_CODE;
+      resolve(name === "SIGINT" ? ExitCode.INTERRUPTED : terminated);
     }
   };
   const stops = (["SIGINT", "SIGTERM"] as const).map((name) =>
@@ -456,7 +463,13 @@ function listenForInterrupts(
     signal: controller.signal,
     cutShort: promise,
     limitShutdown: () => limit.enforce(),
-    exitCode: (own) => controller.signal.reason === "SIGHUP" ? 129 : own,
+    exitCode: (own) => {
+      const { reason } = controller.signal;
+      if (reason === "SIGHUP") return 129;
+      return reason === "SIGTERM" && own === ExitCode.INTERRUPTED
+        ? TERMINATED_EXIT_CODE
+        : own;
+    },
     stop() {
       limit.close();
       for (const stop of stops) stop();

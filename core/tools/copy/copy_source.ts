@@ -136,7 +136,7 @@ export class CopySource {
       // A busy broker's response looks like that for offsets that compaction has emptied,
       // so the copy never skips them.
       const advice = isCompacted
-        ? `; if compaction has deleted all later records, copy this partition separately with --to-offset ${offset}`
+        ? `; if compaction has deleted all later records, copy this partition separately with kq topic copy --to-offset ${offset}`
         : "";
       throw new RetryError(
         `the leader of ${topic}:${partition} returns no records at offset ${offset}${advice}`,

@@ -69,6 +69,7 @@ export class Sending {
     { count: number; first: number; last: number }
   >();
   /** Where a failure stopped the reading; `null` if the input was read to its end. */
+  #hasSentAllInput = false;
   #stoppedAt: string | null = null;
   #firstError: Error | null = null;
 
@@ -92,7 +93,7 @@ export class Sending {
     partitionCount: number,
   ): Promise<void> {
     this.#partitionCount = partitionCount;
-    await this.#readAll(sources);
+    this.#hasSentAllInput = await this.#readAll(sources);
     if (this.#options.committing === null) return;
     const isWhole = this.#firstError === null &&
       !this.#context.interrupted.aborted;
@@ -100,26 +101,29 @@ export class Sending {
     else await this.#options.committing.abort();
   }
 
-  async #readAll(sources: AsyncIterable<RecordSource>): Promise<void> {
+  /** @returns Whether it has sent every record that it read. An interrupt ends a pipe. */
+  async #readAll(sources: AsyncIterable<RecordSource>): Promise<boolean> {
     this.#dueMs = this.#context.host.clock.monotonicMs();
     let file: string | null = null;
     try {
       for await (const source of sources) {
         file = source.path;
-        if (!await this.#read(source)) return;
+        if (!await this.#read(source)) return false;
         // The next file may fail to open.
         file = null;
       }
+      return true;
     } catch (error) {
       if (!(error instanceof UsageError)) {
         await this.#options.committing?.abort();
         throw error;
       }
       // The interrupt may have truncated the line.
-      if (this.#context.interrupted.aborted) return;
+      if (this.#context.interrupted.aborted) return false;
       // The line that cannot be read; those before it are sent.
       this.#fail(file, error);
       this.#stoppedAt = "the error";
+      return false;
     }
   }
 
@@ -350,7 +354,11 @@ export class Sending {
         code === ExitCode.UNREACHABLE ? code : ExitCode.FAILED,
       );
     }
-    return context.interrupted.aborted ? ExitCode.INTERRUPTED : ExitCode.DONE;
+    const { aborted, reason } = context.interrupted;
+    // An interrupt aborts the open transaction.
+    const isCleanStop = reason === "SIGTERM" && this.#hasSentAllInput &&
+      committing === null;
+    return aborted && !isCleanStop ? ExitCode.INTERRUPTED : ExitCode.DONE;
   }
 }
 

@@ -33,6 +33,7 @@ export async function changeSettings(
   name: string,
   changes: ReadonlyMap<string, string | null>,
   kind: "topic" | "group" = "topic",
+  remedyOf: (error: Error, keys: Iterable<string>) => string = () => "",
 ): Promise<void> {
   if (changes.size === 0) return;
   const [{ error }] = await admin.incrementalAlterConfigs([{
@@ -47,8 +48,7 @@ export async function changeSettings(
     throw explained(
       new KafkaError(
         error.errorName,
-        error.message +
-          (kind === "topic" ? settingRemedy(error, changes.keys()) : ""),
+        error.message + remedyOf(error, changes.keys()),
       ),
       `cannot change the settings of ${name} at ${addressOf(admin)}`,
     );
@@ -76,13 +76,19 @@ export async function changeTopicSettings(
   changes: ReadonlyMap<string, string | null>,
 ): Promise<void> {
   try {
-    await changeSettings(admin, name, changes);
+    await changeSettings(admin, name, changes, "topic", settingRemedy);
   } catch (error) {
     const required = [...changes].filter(([key]) => !isTuningSetting(key));
     if (!mayRejectSetting(error) || required.length === changes.size) {
       throw error;
     }
-    await changeSettings(admin, name, new Map(required));
+    await changeSettings(
+      admin,
+      name,
+      new Map(required),
+      "topic",
+      settingRemedy,
+    );
   }
 }
 

@@ -182,6 +182,8 @@ async function validate(
     admin,
     groups,
     flags,
+    // Kafka's scripts have no --live.
+    context.scriptPath === undefined,
   );
   const unknown = [...newGroups];
   if (unknown.length > 0) {
@@ -209,7 +211,7 @@ async function validate(
   ]);
   for (const { group, error } of flags["allow-partial"] ? [] : changes) {
     if (error === null || rejections.has(group)) continue;
-    const remedy = "allow-partial" in flags
+    const remedy = "allow-partial" in flags && context.scriptPath === undefined
       ? "; --allow-partial changes the others"
       : "";
     rejections.set(
@@ -265,6 +267,7 @@ async function inspectGroups(
   admin: Admin,
   groups: readonly string[],
   flags: OffsetFlags,
+  hasLiveFlag: boolean,
 ) {
   const rejections = new Map<string, Error>();
   const shareGroups = new Set<string>();
@@ -280,7 +283,7 @@ async function inspectGroups(
       throw new UsageError(`${group} is not a share group: omit --share`);
     }
     if (value !== null && isActive(value) && (isShare || !flags.live)) {
-      rejections.set(group, activeGroup(value, false));
+      rejections.set(group, activeGroup(value, false, hasLiveFlag));
     }
   }
   const newGroups = described.filter(({ error }) =>
@@ -306,7 +309,11 @@ async function rejectedGroups(
 }
 
 /** The error for a group whose offsets cannot be set, with its members. */
-function activeGroup(group: GroupDescription, isLive: boolean): KafkaError {
+function activeGroup(
+  group: GroupDescription,
+  isLive: boolean,
+  hasLiveFlag: boolean = true,
+): KafkaError {
   const holders = group.members.map((member) => {
     const places = member.partitions.map(({ topic, partition }) =>
       `${topic}:${partition}`
@@ -324,7 +331,7 @@ function activeGroup(group: GroupDescription, isLive: boolean): KafkaError {
     `the group is active (${group.state})${held}; ` +
       (isLive
         ? "its members rejoin faster than they can be removed: stop them"
-        : group.type === SHARE
+        : group.type === SHARE || !hasLiveFlag
         ? "stop its members"
         : "stop its members, or use --live"),
   );

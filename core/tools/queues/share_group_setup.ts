@@ -108,7 +108,11 @@ export async function setUpShareGroup(
     if (!isNew) await noteStartedTopics(context, admin, setup);
   } else if (isNew && settings.get(OFFSET_RESET)?.value === "latest") {
     context.note(
-      `new group ${group} starts at the end of the topic; --from-beginning would include older records`,
+      `new group ${group} starts at the end of the topic; ${
+        context.scriptPath
+          ? `${OFFSET_RESET}=earliest on the group`
+          : "--from-beginning"
+      } would include older records`,
     );
   }
 }

@@ -105,7 +105,9 @@ export class SchemaLookups {
     throw new ExitError(
       ExitCode.NOT_FOUND,
       id === undefined
-        ? `subject ${topic}-${side} does not exist; register a schema for it, or pass --schema FILE`
+        ? `subject ${topic}-${side} does not exist; register a schema for it${
+          "schema" in this.flags ? ", or pass --schema FILE" : ""
+        }`
         : `the registry has no schema ${id}`,
     );
   }

@@ -158,7 +158,13 @@ export class ScriptSession {
     }
     if (!current.signal.aborted) return;
     if (current.signal.reason !== "late") {
-      throw new ExitError(ExitCode.INTERRUPTED, "interrupted");
+      const isCleanStop = this.#whole.reason === "SIGTERM" &&
+        ["select", "print"].includes(statement.kind) &&
+        !this.backend.hasEnd(statement);
+      throw new ExitError(
+        isCleanStop ? ExitCode.DONE : ExitCode.INTERRUPTED,
+        "interrupted",
+      );
     }
     if (this.backend.hasEnd(statement)) {
       throw new ExitError(

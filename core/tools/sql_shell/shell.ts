@@ -110,7 +110,10 @@ export async function runShell(
       try {
         await run();
       } catch (error) {
-        if (exitCodeOf(error) !== ExitCode.INTERRUPTED) {
+        if (
+          exitCodeOf(error) !== ExitCode.INTERRUPTED &&
+          !context.interrupted.aborted
+        ) {
           context.fail((error as Error).message);
         }
       }

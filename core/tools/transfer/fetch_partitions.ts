@@ -1,6 +1,7 @@
 // Fetches stored batches from one leader. Requests carry the topic id and the leader epoch,
 // so a recreated topic or a new leader causes an error instead of mixing logs.
 
+import { repairAdvice } from "../../client/corruption_advice.ts";
 import {
   FETCH,
   type FetchLimits,
@@ -92,7 +93,9 @@ export async function describeReadFailure(
 ): Promise<string> {
   const { offset } = place;
   if (error?.errorName === "CORRUPT_MESSAGE") {
-    return `the records at offset ${offset} are corrupt or missing in the source cluster; see kq doctor`;
+    return `the records at offset ${offset} are corrupt or missing in the source cluster; ${
+      repairAdvice(cluster, place) ?? "see kq doctor"
+    }`;
   }
   const mayBeStore = error === null ||
     error.errorName === "KAFKA_STORAGE_ERROR";

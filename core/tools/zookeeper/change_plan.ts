@@ -121,7 +121,7 @@ function membersOf(status: EnsembleStatus): QuorumConfig {
     status.leader?.mode === "standalone"
       ? `${
         serverText(status.leader.address)
-      } is a standalone server: to grow it, plan with a --server for its own host too`
+      } is a standalone server: to grow it, give kq coordinator grow a --server for its own host too`
       : `no server reports the ensemble's members: ${SHOW_MEMBERS}`,
   );
 }

@@ -1,5 +1,6 @@
 // The old and new values of changed settings, without secrets.
 
+import { hasSecretInUrl } from "../../../platform/base/url_secrets.ts";
 import { brokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import { groupConfig } from "../../../platform/config/group/group_config.ts";
 import { topicConfig } from "../../../platform/config/topic/topic_config.ts";
@@ -57,7 +58,7 @@ export function shownValue(
   const name = key.replace(/^listener\.name\.[^.]+\./, "");
   const mayBeSecret = !Object.hasOwn(rows, name) ||
     rows[name].type === "password" ||
-    (name.endsWith(".url") && value.includes("@"));
+    (name.endsWith(".url") && value.includes("@")) || hasSecretInUrl(value);
   return mayBeSecret ? "[hidden]" : value;
 }
 

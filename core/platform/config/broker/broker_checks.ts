@@ -277,7 +277,9 @@ export function doubtfulSettings(config: BrokerConfig): string[] {
     doubts.push(
       `min.insync.replicas (${inSync}) is more than ` +
         `default.replication.factor (${replicas}): topics created without a ` +
-        "replication factor reject all records with acks=all",
+        `replication factor acknowledge acks=all with only ${replicas} in-sync ${
+          replicas === 1 ? "replica" : "replicas"
+        }`,
     );
   }
   const shortest = config["group.min.session.timeout.ms"];

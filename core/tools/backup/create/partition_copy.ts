@@ -1,6 +1,7 @@
 // Brings the backup of one partition up to a cut: reconciles what earlier backups hold
 // with the source, and turns fetched batches into extents.
 
+import { repairAdviceOf } from "../../../client/corruption_advice.ts";
 import { isRepartitionTopic } from "../../../platform/base/repartition_topics.ts";
 import { DAY_MS, MIB } from "../../../platform/base/units.ts";
 import type { PartitionMetadata } from "../../../client/metadata.ts";
@@ -254,7 +255,7 @@ export class PartitionCopy {
           "CORRUPT_MESSAGE",
           `the batch at offset ${
             batchBaseOffset(batch)
-          } is corrupt in the source cluster; see kq doctor`,
+          } is corrupt in the source cluster; ${repairAdviceOf(this.source) ?? "see kq doctor"}`,
         );
       }
       const timestampMs = Number(batchMaxTimestampMs(batch));

@@ -95,11 +95,23 @@ export const checkFlags = {
   },
 } as const satisfies FlagRows;
 
+/** For a changing command that never asks, so that a script may pass `--yes` to every change. `allFlags` adds it to those with `--dry-run`. */
+export const needlessYesFlags = {
+  yes: {
+    kind: "switch",
+    short: "y",
+    doc: "Has no effect, because this command needs no confirmation",
+  },
+} as const satisfies FlagRows;
+
 /**
  * All flags of a command: its own and the general ones. The switches `--yes` and
  * `--execute` are two names for the same flag.
  */
-export function allFlags(own: FlagRows): FlagRows {
+export function allFlags(declared: FlagRows): FlagRows {
+  const lacksYes = "dry-run" in declared &&
+    !("yes" in declared || "execute" in declared);
+  const own: FlagRows = { ...declared, ...lacksYes && needlessYesFlags };
   const rows: Record<string, FlagRow> = {
     ...own,
     ..."dry-run" in own && checkFlags,
