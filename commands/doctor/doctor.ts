@@ -9,12 +9,14 @@ import {
   outputFlags,
   partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
+import { warnIgnored } from "../../core/tools/cli/args/ignored_flags.ts";
+import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { ConfigError } from "../../core/platform/config/config_error.ts";
 import { denoNames as names } from "../../core/platform/host/deno/names.ts";
-import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
 import {
   brokerConfigFlags,
   namedBrokerConfig,
@@ -54,7 +56,12 @@ export default command({
     specifies one. Changes nothing.
 
     Exits with 1 if there are findings, or a check fails or sees only a part of the cluster, and
-    with 7 if no broker responds. A check that cannot run here is listed as skipped.`,
+    with 7 if no broker responds. A check that cannot run here is listed as skipped.
+
+    --bundle saves the findings in a tar.gz archive, with the cluster's health, events, versions,
+    settings, topics, groups and metrics, and without records, passwords or keys. With FILE, it adds
+    that node's settings and saved events, also if the node is down. Findings then do not change
+    the exit code: it is 1 if the archive is incomplete, and the archive lists what is missing.`,
   args: [{
     name: "FILE",
     doc: "A server.properties, or a zoo.cfg",
@@ -68,6 +75,12 @@ export default command({
       value: "DIR|URL",
       doc:
         "Check this backup location, and a cluster only if a flag specifies one",
+    },
+    bundle: {
+      kind: "text",
+      value: "FILE",
+      doc:
+        "Save the state of the cluster in this new archive, instead of printing the findings",
     },
     ...keyFileFlags,
     ...brokerConfigFlags,
@@ -86,6 +99,7 @@ export default command({
     "kq doctor",
     "kq doctor server.properties",
     "kq doctor --skip replication -o json",
+    "kq doctor --bundle incident.tar.gz",
   ],
   run: async (context, { flags, args }) => {
     const hasFile = args.length + flags.override.length > 0 ||
@@ -100,7 +114,7 @@ export default command({
       !flags.skip.includes(name)
     );
     const read = hasFile ? readFile(context, args[0], flags) : {};
-    const files = read instanceof ConfigError ? {} : read;
+    const files: Examined = read instanceof ConfigError ? {} : read;
     if (flags["key-file"] !== undefined && flags.backup === undefined) {
       throw new UsageError("--key-file needs --backup");
     }
@@ -111,21 +125,37 @@ export default command({
       );
       return await examineLocation(context, flags, admin);
     };
-    const outcomes = hasCluster
-      ? await withAdmin(
-        context,
-        flags,
-        async (
-          admin,
-        ) => [
+    const config = hasCluster ? await clientConfig(context, flags) : null;
+    const diagnose = async (
+      config: Map<string, string> | null,
+      textOf: (error: ConfigError) => string,
+    ): Promise<Outcome[]> => [
+      ...read instanceof ConfigError ? rejectionOf(textOf(read)) : [],
+      ...config === null
+        ? [...await examine(checks, files), ...await ofBackups(null)]
+        : await withAdminOf(context, config, async (admin) => [
           ...await both(context, checks, files, admin, flags.only.length > 0),
           ...await ofBackups(admin),
-        ],
-      )
-      : [...await examine(checks, files), ...await ofBackups(null)];
-    if (read instanceof ConfigError) {
-      outcomes.unshift(...rejectionOf(read));
+        ]),
+    ];
+    if (flags.bundle !== undefined) {
+      const { saveBundle } = await import("../../core/tools/bundle/bundle.ts");
+      const { shownRejection } = await import(
+        "../../core/tools/bundle/secrets.ts"
+      );
+      if (flags.output !== "table") {
+        warnIgnored(context, flags, ["output"], "with --bundle");
+      }
+      warnIgnored(context, flags, ["require-checks"], "with --bundle");
+      return await saveBundle(context, flags.bundle, {
+        cluster: config && { config, profile: flags.profile },
+        hasFile,
+        file: files.file,
+        diagnose: (hasCluster) =>
+          diagnose(hasCluster ? config : null, shownRejection),
+      });
     }
+    const outcomes = await diagnose(config, ({ message }) => message);
     if (outcomes.length === 0) {
       throw new UsageError(
         "none of these checks applies to " +
@@ -166,7 +196,7 @@ function readFile(
   }
 }
 
-function rejectionOf({ message }: ConfigError): Outcome[] {
+function rejectionOf(message: string): Outcome[] {
   return outcomesOf("keys", [{
     what: message,
     why: "kq cannot start with it",

@@ -6,6 +6,7 @@ import { concatBytes, decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { FlagRows, FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { resolveConfig } from "../../core/tools/cli/connection.ts";
+import { withOverrides } from "../../core/tools/cli/process_overrides.ts";
 import { run } from "../../core/tools/cli/run.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
@@ -106,14 +107,7 @@ export async function callKq(
     Promise.resolve(void chunks.push(bytes.slice()));
   const env = (name: string) =>
     name === "KQ_ALLOW_HIDDEN" ? "1" : process.env(name);
-  const capturing = new Proxy(process, {
-    get(target, name) {
-      if (name === "writeStdout") return writeStdout;
-      if (name === "env") return env;
-      const value = Reflect.get(target, name);
-      return typeof value === "function" ? value.bind(target) : value;
-    },
-  });
+  const capturing = withOverrides(process, { writeStdout, env });
   const code = await run(
     [
       ...words,

@@ -349,13 +349,19 @@ export class BrokerServices {
     const stop = await readStop(clock, znodes, broker);
     logger(
       `The process of broker ${broker.id} has exited, according to its host`,
-      stop !== "uncontrolled" ? INFO : eventFacts({
-        kind: "broker-unreachable",
-        brokerId: broker.id,
-        identity: `${broker.epoch}`,
-        cause: "its process exited without a controlled shutdown",
-        ageMs: clock.monotonicMs() - seenMs,
-      }),
+      stop === "controlled" ? INFO : {
+        ...eventFacts({
+          kind: "broker-unreachable",
+          brokerId: broker.id,
+          identity: `${broker.epoch}`,
+          // Without a quorum the kind of stop is unknown, and this is the only event with its time.
+          cause: stop === "unknown"
+            ? "its process exited"
+            : "its process exited without a controlled shutdown",
+          ageMs: clock.monotonicMs() - seenMs,
+        }),
+        ...stop === "unknown" && INFO,
+      },
     );
   }
 

@@ -86,7 +86,7 @@ const ROWS = {
     ...CLUSTER,
     level: "warn",
     doc:
-      "A broker stopped responding to another broker, or its process exited without a controlled shutdown.",
+      "A broker stopped responding to another broker, or its process exited, and is not known to have shut down.",
   },
   "broker-reachable": {
     ...CLUSTER,

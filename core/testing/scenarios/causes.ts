@@ -9,7 +9,7 @@ export const EVENTS_COMMAND =
 /** By the end of an event's cause. */
 const CAUSES: Readonly<Record<string, RegExp>> = {
   "shutdown": /it was shutting down$|it shut down$/,
-  "crash": /without a controlled shutdown$/,
+  "crash": /without a controlled shutdown$|without a clean shutdown, /,
   "exited": /its process exited$/,
   "deregistered": /it is no longer registered with the cluster$/,
   "restarted": /it registered again$/,

@@ -64,15 +64,13 @@ export class EventFile {
   constructor(broker: BrokerView<"monitoring" | "logDirs">) {
     this.#broker = broker;
     this.#history = broker.monitoring.parts.events;
-    // After a failure of the first directory, another has the newer file.
-    const [newest] = this.#directories().map((directory) => ({
-      directory,
-      ...readEventFile(broker.host.disk, directory),
-    })).sort((a, b) => latestMsOf(b) - latestMsOf(a));
-    const { header = null, entries = [] } = newest ?? {};
+    const { directory, header, entries } = readEventFile(
+      broker.host.disk,
+      this.#directories(),
+    );
     const revision = this.#history.restore({ ...header, entries });
     if (header !== null) {
-      this.#restored = { directory: newest.directory, revision };
+      this.#restored = { directory, revision };
     }
     this.#reportCrash(header);
   }
@@ -250,8 +248,21 @@ export class EventFile {
   }
 }
 
+/** The newest file of a broker's log directories. After a failure of the first directory, another has it. */
+export function readEventFile(
+  disk: Disk,
+  directories: readonly string[],
+): EventFileContent & { readonly directory: string } {
+  const [newest] = directories.map((directory) => ({
+    directory,
+    ...readFileIn(disk, directory),
+  }))
+    .sort((a, b) => latestMsOf(b) - latestMsOf(a));
+  return newest ?? { directory: "", header: null, entries: [] };
+}
+
 /** A file that is missing or cannot be read counts as empty. */
-function readEventFile(disk: Disk, directory: string): EventFileContent {
+function readFileIn(disk: Disk, directory: string): EventFileContent {
   let file: File | undefined;
   try {
     file = disk.open(`${directory}/${EVENT_FILE}`, "read");

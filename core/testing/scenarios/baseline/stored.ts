@@ -51,6 +51,8 @@ export async function measureStored(site: Site): Promise<Amounts> {
       add(`files on ${name}`, 1);
       // The ensemble's log is cut at a fixed size, by a snapshot.
       if (path.includes("/version-2/")) continue;
+      // It has the bound of the events.
+      if (path.endsWith("/.kq-events")) continue;
       add(
         `${
           path.replace(/[\da-f]{20,}/g, "N")
