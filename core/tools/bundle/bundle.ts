@@ -12,6 +12,7 @@ import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { withAdminOf } from "../connection/connect.ts";
 import type { ExaminedFile, Outcome } from "../doctor/check.ts";
+import { outcomeRow } from "../doctor/report.ts";
 import { knownBrokers } from "../events/broker_calls.ts";
 import { brokerParts } from "./broker_parts.ts";
 import { commandParts } from "./command_parts.ts";
@@ -126,13 +127,12 @@ async function readParts(
   });
 }
 
-function findingOf(
-  { check, status, what, why, mend: fix }: Outcome,
-  unknown: readonly string[],
-): Outcome {
-  const shown = (text: string | null): string | null =>
-    text !== null && check === "keys" ? withoutStrayLines(text, unknown) : text;
-  return { check, status, what: shown(what), why, mend: shown(fix) };
+function findingOf(outcome: Outcome, unknown: readonly string[]): Outcome {
+  return outcomeRow(
+    outcome,
+    (text) =>
+      outcome.check === "keys" ? withoutStrayLines(text, unknown) : text,
+  );
 }
 
 function filesOf(

@@ -7,7 +7,7 @@ import {
   type EventKind,
 } from "../../platform/logging/event_kinds.ts";
 import type { Outcome } from "../doctor/check.ts";
-import { isUnwell } from "../doctor/report.ts";
+import { findingText, isUnwell } from "../doctor/report.ts";
 import type { Part } from "./part.ts";
 
 /** For each section. The JSON files have the rest. */
@@ -39,9 +39,9 @@ export function summaryOf(title: string, parts: readonly Part[]): string {
     ),
     "Health (health.json)": health &&
       [health.status, ...health.problems.slice(0, LINES_MAX)],
-    "First findings (doctor.json)": findings?.slice(0, LINES_MAX).map((
-      { check, what, mend: fix },
-    ) => `${check}: ${what}${fix ? `. Fix: ${fix}` : ""}`),
+    "First findings (doctor.json)": findings?.slice(0, LINES_MAX).map((each) =>
+      `${each.check}: ${findingText(each)}`
+    ),
     "Latest events (events.json)": eventLines(contentOf("events")),
     "Latest events of this node (node/events.json)": node && [
       ...eventLines(node.events)!,

@@ -14,6 +14,25 @@ export function isUnwell({ status }: Outcome): boolean {
   return status === "found" || status === "failed";
 }
 
+/** The problem, its impact and its fix. A check that has failed has only its reason. */
+export function findingText({ what, why, mend: fix }: Outcome): string {
+  return fix === null ? `${what}` : `${what}; ${why}. Fix: ${fix}`;
+}
+
+/** An outcome as JSON has it. @param edit Is applied to its texts. */
+export function outcomeRow(
+  { check, status, what, why, mend: fix }: Outcome,
+  edit: (text: string) => string = (text) => text,
+): Outcome {
+  return {
+    check,
+    status,
+    what: what && edit(what),
+    why: why && edit(why),
+    mend: fix && edit(fix),
+  };
+}
+
 export async function printReport(
   { out, note }: CommandContext,
   format: OutputFormat,
@@ -27,7 +46,7 @@ export async function printReport(
       nameField: "check",
       rows: format === "name"
         ? [...unwell.values()].map(([first]) => first)
-        : outcomes.map(({ isDenied: _, isMeasurement: __, ...row }) => row),
+        : outcomes.map((outcome) => outcomeRow(outcome)),
     });
   }
   const having = (wanted: Outcome["status"]) =>
@@ -43,7 +62,7 @@ export async function printReport(
       having("found"),
       isWide ? Infinity : LINES_MAX,
       "",
-      ({ what, why, mend: fix }) => `${what}; ${why}. Fix: ${fix}`,
+      findingText,
     ),
     ...reasonLines("could not check", having("failed")),
     ...linesByCheck(
