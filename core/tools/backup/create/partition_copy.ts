@@ -255,7 +255,9 @@ export class PartitionCopy {
           "CORRUPT_MESSAGE",
           `the batch at offset ${
             batchBaseOffset(batch)
-          } is corrupt in the source cluster; ${repairAdviceOf(this.source) ?? "see kq doctor"}`,
+          } is corrupt in the source cluster; ${
+            repairAdviceOf(this.source) ?? "see kq doctor"
+          }`,
         );
       }
       const timestampMs = Number(batchMaxTimestampMs(batch));
