@@ -76,16 +76,18 @@ export function diskSuite(test: RegisterCase): void {
     again.release();
   });
 
-  test("cacheId() tells directories apart, and stays", ({ disk }, root) => {
+  test("bootId() tells directories apart, and stays", ({ disk }, root) => {
     disk.makeDirectory(`${root}/a`);
     disk.makeDirectory(`${root}/b`);
-    const id = disk.cacheId(`${root}/a`);
+    const id = disk.bootId(`${root}/a`);
     if (id === null) return; // Not every system reports it.
     ok(id.length > 0);
-    ok(disk.cacheId(`${root}/b`) !== id);
+    ok(disk.bootId(`${root}/b`) !== id);
     disk.rename(`${root}/b`, `${root}/c`);
-    strictEqual(disk.cacheId(`${root}/a`), id);
-    strictEqual(disk.cacheId(`${root}/missing`), null);
+    strictEqual(disk.bootId(`${root}/a`), id);
+    strictEqual(disk.bootId(`${root}/missing`), null);
+    strictEqual(disk.mountId(`${root}/a`), disk.mountId(`${root}/b`));
+    strictEqual(disk.mountId(`${root}/missing`), null);
   });
 
   test(

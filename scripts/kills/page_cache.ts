@@ -1,6 +1,6 @@
 // Changes the log directory of a killed broker as a power cut could have.
 
-import { JOURNAL_FILES } from "../../core/log/journal/journal_format.ts";
+import { JOURNAL_FILES } from "../../core/log/journal/journal_names.ts";
 import { JournalReader } from "../../core/log/journal/read_journal.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 

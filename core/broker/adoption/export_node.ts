@@ -92,7 +92,7 @@ export async function exportNode(
     for (const each of node.directories) {
       if (pendingReplay(disk, each).mayLackRecords) {
         throw new ExportError(
-          `the journal of "${each}" is corrupt, so acknowledged records may be missing; start kq, which reports or repairs that, and stop it again`,
+          `the journal of "${each}" cannot be replayed whole, so acknowledged records may be missing; start kq, which reports or repairs that, and stop it again`,
         );
       }
       await replayJournal(disk, each, options.logger);

@@ -2,7 +2,7 @@
 // so that its next start need not wait for the old session to expire.
 //
 //   0 LF
-//   <what Disk.cacheId says: boot, device and inode; empty if unknown> LF
+//   <what Disk.bootId says: boot, device and inode; empty if unknown> LF
 //   <broker id> <broker epoch> LF
 //   <when the broker started, in milliseconds since 1970> LF
 //
@@ -36,7 +36,7 @@ export function noteRegistration(
     readonly startedMs: number;
   },
 ): void {
-  const life = disk.cacheId(directory) ?? "";
+  const life = disk.bootId(directory) ?? "";
   try {
     writeFileUnsynced(
       disk,
@@ -66,7 +66,7 @@ export function endedRegistration(
   directory: string,
   brokerId: number,
 ): number | null {
-  const life = disk.cacheId(directory);
+  const life = disk.bootId(directory);
   const found = life === null ? null : readWhole(disk, `${directory}/${NAME}`);
   if (found === null) return null;
   const [version, foundLife, registration] = decodeUtf8Lossy(found).split("\n");

@@ -182,7 +182,9 @@ export class ReplicaVerdicts {
       : null;
     const [lastEpoch, ...others] = directories.map((directory) => {
       if (!directory.state.isOnline) return null;
-      return directory.wasKilled ? killedIn : directory.previousBrokerEpoch;
+      return directory.replayed.lastStop === "killed"
+        ? killedIn
+        : directory.previousBrokerEpoch;
     });
     const isIntact = isComplete && lastEpoch !== null &&
       others.every((epoch) => epoch === lastEpoch);
@@ -200,15 +202,22 @@ export class ReplicaVerdicts {
   ): void {
     // The controller reports a replicated partition whose ISR has started without any log.
     if (replicas.length > 1 && this.#isEmpty) return;
+    const name = partitionName(topic.name, index);
+    const { directories } = this.#options.logDirs;
     const loss = endLoss({
-      name: partitionName(topic.name, index),
+      name,
       isOnlyReplica: replicas.length === 1,
       log,
       whyAbsent: () => this.#whyAbsent(topic, index),
       isOldSnapshot: this.#isOldSnapshot,
-      hadCorruptJournal: this.#options.logDirs.directories.some((directory) =>
-        directory.hadCorruptJournal && directory.path === log?.directoryPath
-      ),
+      replayed: directories.find(({ path }) => path === log?.directoryPath)
+        ?.replayed,
+      // An operator may have moved the log's folder away from its journal.
+      stranded: directories.flatMap(({ path, replayed }) =>
+        replayed.mayLackRecords || path !== log?.directoryPath
+          ? replayed.stranded.get(name) ?? []
+          : []
+      ).at(0),
     });
     if (loss === null) return;
     void this.#report({ topic: topic.name, partition: index }, loss);

@@ -17,6 +17,10 @@ import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import { sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { durabilityOf } from "../../log/journal/journal_rules.ts";
+import {
+  hasAllWrites,
+  hasSyncedWrites,
+} from "../../log/log_recovery/last_stop.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { ActiveProducer } from "../../log/producers/producer_state.ts";
 import type {
@@ -94,18 +98,18 @@ export class LogReconciler {
     this.#options = options;
     this.#recovered = new WeakSet(
       options.logDirs.directories
-        .flatMap(({ logs, wasClean, wasKilled }) => {
-          const mayHaveLostWrites = !wasClean && !wasKilled;
+        .flatMap(({ logs, replayed }) => {
+          const mayHaveLostWrites = !hasAllWrites(replayed.lastStop);
           return [...logs.values()].filter(({ integrity }) =>
             assessReplica(integrity, { mayHaveLostWrites }) !== "complete"
           );
         }),
     );
     this.#unjournaled = new WeakSet(
-      options.logDirs.directories.flatMap((each) =>
-        each.mayLackAcknowledged || each.hadCorruptJournal
-          ? [...each.logs.values()]
-          : []
+      options.logDirs.directories.flatMap(({ logs, replayed }) =>
+        hasSyncedWrites(replayed.lastStop) && !replayed.mayLackRecords
+          ? []
+          : [...logs.values()]
       ),
     );
   }

@@ -6,7 +6,7 @@ import { createAdmin } from "../../client/admin.ts";
 import { decodeLatin1, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { readWhole, replaceFile } from "../../platform/host/replace_file.ts";
 import { sleep } from "../../platform/host/host.ts";
-import { JOURNAL_FILES } from "../../log/journal/journal_format.ts";
+import { JOURNAL_FILES } from "../../log/journal/journal_names.ts";
 import { replayJournal } from "../../log/journal/replay_journal.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import {

@@ -1,7 +1,7 @@
 // One directory of `log.dirs`: its lock, its checkpoints, its partitions.
 //
 //   .lock  meta.properties  .kafka_cleanshutdown  .kq-boot  .kq-manifest
-//   .kq-journal.a  .kq-journal.b
+//   .kq-journal.a  .kq-journal.b  kq-journal-in-use
 //   recovery-point-offset-checkpoint   log-start-offset-checkpoint
 //   replication-offset-checkpoint      cleaner-offset-checkpoint
 //   <topic>-<partition>/ …
@@ -22,7 +22,6 @@ import { FutureLogs } from "./future_logs.ts";
 import {
   distrustKernelLife,
   forgetKernelLife,
-  isSameBoot,
   noteKernelLife,
 } from "../log_recovery/boot_id.ts";
 import { isMetadataFolder } from "./kraft_directory.ts";
@@ -67,10 +66,7 @@ import {
   unmarkedCheckpoints,
 } from "../manifest/manifest_file.ts";
 import { Journal } from "../journal/journal.ts";
-import {
-  replayJournal,
-  wasUsedWithoutJournal,
-} from "../journal/replay_journal.ts";
+import { type Replayed, replayJournal } from "../journal/replay_journal.ts";
 import { checkFileOperations, folderNameProblem } from "./disk_probes.ts";
 
 export type { CheckpointKind };
@@ -104,6 +100,15 @@ export interface NewLog extends TopicPartition {
   readonly config: TopicConfig;
 }
 
+/** What is assumed of a directory that failed before its replay. */
+const NOT_OPENED: Replayed = {
+  lastStop: "cut",
+  journal: "none",
+  names: new Set(),
+  stranded: new Map(),
+  mayLackRecords: false,
+};
+
 /** One log directory with its logs. */
 export class LogDirectory {
   readonly path: string;
@@ -127,12 +132,8 @@ export class LogDirectory {
   #lock: { release(): void } | null = null;
   /** Whether the names of folders are about to be synced. */
   #isSyncQueued = false;
-  /** Whether the last shutdown was clean. */
-  #wasClean = false;
-  #wasKilled = false;
+  #replayed = NOT_OPENED;
   #wasUnused = false;
-  #mayLackAcknowledged = false;
-  #hadCorruptJournal = false;
   #previousBrokerEpoch: number | null = null;
   #ignoresCase = false;
 
@@ -189,28 +190,18 @@ export class LogDirectory {
     await this.#journal.eraseAll();
   }
 
+  /** How the directory was left before this start, and what became of its journal. */
+  get replayed(): Replayed {
+    return this.#replayed;
+  }
+
   get wasClean(): boolean {
-    return this.#wasClean;
-  }
-
-  /** Whether only the process ended before this start, so that no write was lost. */
-  get wasKilled(): boolean {
-    return this.#wasKilled;
-  }
-
-  /** Whether the power failed under a broker that acknowledges writes before they are on disk, such as Apache Kafka. */
-  get mayLackAcknowledged(): boolean {
-    return this.#mayLackAcknowledged;
+    return this.#replayed.lastStop === "clean";
   }
 
   /** Whether the directory had no `meta.properties` before this start: it is new or wiped. */
   get wasUnused(): boolean {
     return this.#wasUnused;
-  }
-
-  /** Whether this start could not replay all of the journal, so that any log may lack acknowledged records. */
-  get hadCorruptJournal(): boolean {
-    return this.#hadCorruptJournal;
   }
 
   /** Whether names that differ only in case are the same file here. */
@@ -243,10 +234,8 @@ export class LogDirectory {
       this.#ignoresCase =
         disk.stat(`${this.path}/${LOCK_FILE.toUpperCase()}`) !== null;
       const marker = readCleanShutdown(disk, this.path);
-      this.#wasClean = marker !== null;
-      this.#previousBrokerEpoch = marker?.brokerEpoch ?? null;
-      const replayed = await replayJournal(disk, this.path, report);
-      this.#hadCorruptJournal = replayed.mayLackRecords;
+      this.#replayed = await replayJournal(disk, this.path, report);
+      if (this.wasClean) this.#previousBrokerEpoch = marker!.brokerEpoch;
       await removeCleanShutdown(disk, this.path);
       if (found === null || found.clusterId === null) {
         await replaceFile(
@@ -255,11 +244,7 @@ export class LogDirectory {
           formatMetaProperties(identity),
         );
       }
-      const wasKilled = marker === null && isSameBoot(disk, this.path);
-      this.#wasKilled = wasKilled;
-      this.#mayLackAcknowledged = marker === null && !wasKilled &&
-        wasUsedWithoutJournal(disk, this.path);
-      await this.#loadLogs({ wasKilled });
+      await this.#loadLogs();
       if (this.#isSound) noteKernelLife(disk, this.path);
       else forgetKernelLife(disk, this.path);
     } catch (error) {
@@ -479,10 +464,9 @@ export class LogDirectory {
     if (this.#lock !== null) distrustKernelLife(host.disk, this.path, report);
   }
 
-  async #loadLogs(
-    { wasKilled }: { readonly wasKilled: boolean },
-  ): Promise<void> {
+  async #loadLogs(): Promise<void> {
     const { host, report } = this.#options;
+    const { lastStop, journal, names: replayedNames } = this.#replayed;
     const unmarked = unmarkedCheckpoints(host.disk, this.path);
     const expected = await this.manifest.load({ isStale: unmarked.length > 0 });
     const offsets = {
@@ -524,8 +508,9 @@ export class LogDirectory {
         ...partition,
         place: { path },
         config: configOf(partition.topic),
-        isClean: this.#wasClean,
-        wasKilled,
+        isClean: this.wasClean,
+        // A replay may have brought back records that the leader epoch checkpoint has forgotten.
+        wasKilled: lastStop === "killed" && !replayedNames.has(name),
         recoveryPoint: offsets.recoveryPoint.get(name) ?? 0,
         logStartOffset: offsets.logStart.get(name) ?? 0,
         isStartSaved: offsets.logStart.has(name),
@@ -536,14 +521,14 @@ export class LogDirectory {
         report,
       });
       this.logs.set(name, log);
-      if (this.#hadCorruptJournal) {
+      if (lastStop === "journalLost" && journal === "corrupt") {
         log.integrity.contradicted({
           offset: log.logEndOffset,
           reason: "the journal of its log directory was corrupt",
         });
       }
       // A killed compaction may have left renames that the manifest is about to rely on.
-      const mayHaveRenames = !this.#wasClean && log.segments.count > 1 &&
+      const mayHaveRenames = !this.wasClean && log.segments.count > 1 &&
         expected.get(name)?.segments === undefined;
       if (mayHaveRenames) await host.disk.syncDirectory(path);
       // Recovery may read for a long time; yield to other work.
@@ -581,7 +566,7 @@ export class LogDirectory {
     if (this.state.failure !== null) throw this.state.failure;
   }
 
-  /** A start discards the journal beside files that another broker has written last. */
+  /** A start does not trust the journal beside files that another broker has written last. */
   async #markAsCurrent(): Promise<void> {
     const { disk } = this.#options.host;
     for (const kind of unmarkedCheckpoints(disk, this.path)) {

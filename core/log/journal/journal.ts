@@ -17,7 +17,6 @@ import { assert } from "../../platform/base/assert.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { ignore } from "../../platform/base/ignore.ts";
-import { finalSync } from "../../platform/host/final_sync.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
@@ -26,10 +25,10 @@ import {
   BLOCK_BYTES,
   type Entry,
   entryBytes,
-  JOURNAL_FILES,
   RoundBuffer,
   SALT_BYTES,
 } from "./journal_format.ts";
+import { JOURNAL_FILES, markJournal, removeJournal } from "./journal_names.ts";
 import {
   DEFERRED_BYTES_MAX,
   DEFERRED_MS,
@@ -41,7 +40,6 @@ import {
   roundBytesMax,
   TURN_MS,
 } from "./journal_rules.ts";
-import { removeJournal } from "./replay_journal.ts";
 
 /** Leaves the runtime's other blocking threads to the rounds. */
 const FLUSHES_AT_ONCE = 8;
@@ -259,7 +257,7 @@ export class Journal {
           await JournalFile.create(disk, `${path}/${name}`, this.#salt),
         );
       }
-      await finalSync(() => disk.syncDirectory(path));
+      await markJournal(disk, path);
       this.#turnStartMs = clock.monotonicMs();
       if (isWanted()) this.#state = "open";
     } catch (error) {

@@ -18,8 +18,6 @@ import {
 } from "../../platform/base/bytes.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 
-/** A journal exists only while both files do. Neither name is one that a partition could have. */
-export const JOURNAL_FILES = [".kq-journal.a", ".kq-journal.b"] as const;
 export const JOURNAL_VERSION = 1;
 /** Direct I/O needs this alignment, and a write never touches the sectors of an earlier round. */
 export const BLOCK_BYTES = 4096;

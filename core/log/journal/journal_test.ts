@@ -8,129 +8,20 @@ import {
 } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { MIB } from "../../platform/base/units.ts";
-import { sleep } from "../../platform/host/host.ts";
 import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
-  openTestLogs,
-  readAll,
+  DIRECTORY,
+  FILES,
+  JournalScene as Scene,
+  SYNC_MS,
+} from "../../testing/fixtures/journal_scene.ts";
+import {
   testBatch,
   testTopicConfig,
   TOPIC_ID,
-  valuesOf,
 } from "../../testing/fixtures/log_fixture.ts";
-import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import type { LogDirs } from "../directories/log_dirs.ts";
-import type { PartitionLog } from "../partition_log.ts";
-import { encodeCheckedJson } from "../remote/checked_json.ts";
-import { repairDirectory } from "../verify/repair_directory.ts";
-import { verifyDirectory } from "../verify/verify_directory.ts";
-import { withDiskWriters } from "../writer/queued_disk.ts";
-import { BLOCK_BYTES, JOURNAL_FILES } from "./journal_format.ts";
+import { BLOCK_BYTES } from "./journal_format.ts";
 import { FILE_BYTES_MAX, LARGE_BYTES, nextFileBytes } from "./journal_rules.ts";
-
-const DIRECTORY = "/data/logs";
-const FILES = JOURNAL_FILES.map((name) => `${DIRECTORY}/${name}`);
-const SYNC_MS = 10;
-
-/** Three logs, each with the flushed record "first", beside a journal without entries. */
-class Scene {
-  readonly sim: SimHost;
-  readonly reports: string[] = [];
-  readonly #config;
-  dirs!: LogDirs;
-
-  constructor(
-    config: Record<string, string | number> = {},
-    hasDirectIo = true,
-  ) {
-    this.sim = simHost(1, { disk: { syncDelayMs: SYNC_MS, hasDirectIo } });
-    this.#config = testTopicConfig(config);
-  }
-
-  async begin(): Promise<void> {
-    await this.open();
-    for (const partition of [0, 1, 2]) {
-      const config = this.#config;
-      this.dirs.createLog({ topic: "t", partition, topicId: TOPIC_ID, config });
-      await this.append(partition, "first");
-    }
-    await this.wait(500);
-  }
-
-  async open(): Promise<void> {
-    this.dirs = await openTestLogs(
-      withDiskWriters(this.sim.host, [DIRECTORY]),
-      {
-        topicConfig: this.#config,
-        report: (line) => this.reports.push(line),
-      },
-    );
-  }
-
-  log(partition = 0): PartitionLog {
-    return this.dirs.log("t", partition)!;
-  }
-
-  async append(
-    partition: number,
-    value: string,
-    skipsSync = false,
-  ): Promise<void> {
-    await this.log(partition).append(testBatch([value]), {
-      leaderEpoch: 0,
-      nowMs: 2_000_000,
-      origin: "client",
-      skipsSync,
-    }).durable;
-  }
-
-  values(partition = 0): string[] {
-    return valuesOf(readAll(this.log(partition)));
-  }
-
-  wait(durationMs: number): Promise<void> {
-    return sleep(this.sim.host.clock, durationMs);
-  }
-
-  async durationOf(work: () => Promise<unknown>): Promise<number> {
-    const { clock } = this.sim.host;
-    const beganMs = clock.monotonicMs();
-    await work();
-    return Math.round(clock.monotonicMs() - beganMs);
-  }
-
-  /** The paths of the syncs from now on. */
-  watchSyncs(): string[] {
-    const paths: string[] = [];
-    this.sim.disk.failRandomly(1, "io", ({ action, path }) => {
-      if (action === "sync") paths.push(path);
-      return false;
-    });
-    return paths;
-  }
-
-  journalHolds(text: string): boolean {
-    return FILES.some((path) =>
-      new TextDecoder("latin1").decode(this.sim.disk.readFile(path))
-        .includes(text)
-    );
-  }
-
-  /** Runs the work after `begin`, and then cuts the power. */
-  async cutAfter(work: () => Promise<unknown>): Promise<void> {
-    await this.sim.run(() => this.begin().then(work));
-    this.sim.crash("power", "lost");
-    this.sim.restart();
-  }
-
-  run(work: () => unknown): Promise<void> {
-    return this.sim.run(async () => {
-      await this.open();
-      await work();
-      this.dirs.abandon();
-    });
-  }
-}
 
 Deno.test("one sync makes the appends of all partitions durable", async () => {
   const scene = new Scene();
@@ -324,7 +215,7 @@ for (const [which, isCorrupt] of [[0, true], [1, false]] as const) {
     scene.sim.disk.flipBit(FILES[0], (1 + which) * BLOCK_BYTES + 100);
     await scene.run(() => {
       deepEqual(scene.values(1 - which), ["first", "second"]);
-      equal(scene.dirs.directories[0].hadCorruptJournal, isCorrupt);
+      equal(scene.dirs.directories[0].replayed.mayLackRecords, isCorrupt);
       equal(scene.log().integrity.isInDoubt, isCorrupt);
     });
   });
@@ -345,7 +236,7 @@ async function overlapRounds(scene: Scene): Promise<number[]> {
 
 for (const [hasDirectIo, secondMs] of [[true, 10], [false, 12]] as const) {
   Deno.test(`rounds are acknowledged in order, and overlap only with direct I/O (${hasDirectIo})`, async () => {
-    const scene = new Scene({}, hasDirectIo);
+    const scene = new Scene({}, { hasDirectIo });
     await scene.cutAfter(async () => {
       deepEqual(await overlapRounds(scene), [SYNC_MS, secondMs]);
     });
@@ -353,17 +244,17 @@ for (const [hasDirectIo, secondMs] of [[true, 10], [false, 12]] as const) {
 }
 
 Deno.test("an invalid round that overlapped the last one is a torn write", async () => {
-  const scene = new Scene({}, true);
+  const scene = new Scene();
   await scene.cutAfter(() => overlapRounds(scene));
   scene.sim.disk.flipBit(FILES[0], BLOCK_BYTES + 100);
   await scene.run(() => {
     deepEqual([scene.values(0), scene.values(1)], [["first"], ["first"]]);
-    ok(!scene.dirs.directories[0].hadCorruptJournal);
+    ok(!scene.dirs.directories[0].replayed.mayLackRecords);
   });
 });
 
 Deno.test("an erasure overwrites rounds that are in flight, and keeps their records in the segments", async () => {
-  const scene = new Scene({}, true);
+  const scene = new Scene();
   await scene.cutAfter(async () => {
     const { disk } = scene.sim;
     const events: string[] = [];
@@ -506,48 +397,4 @@ Deno.test("a leader epoch that a full disk cannot save delays neither an append 
     deepEqual(scene.values(), ["first", "secret", large]);
     equal(scene.log().leaderEpochs.epochOf(2), 1);
   });
-});
-
-const OTHER_BROKERS = {
-  "Apache Kafka": ["replication-offset-checkpoint", encodeUtf8("0\n0\n")],
-  "an earlier release": [
-    ".kq-manifest",
-    encodeCheckedJson({ logs: { "t-0": { topicId: TOPIC_ID } } }),
-  ],
-} as const;
-
-for (const [who, [name, bytes]] of Object.entries(OTHER_BROKERS)) {
-  Deno.test(`a journal is not replayed after ${who} has run`, async () => {
-    const scene = new Scene();
-    await scene.cutAfter(() => scene.append(0, "second"));
-    scene.sim.disk.writeFile(`${DIRECTORY}/${name}`, bytes);
-    await scene.run(() => {
-      deepEqual(scene.values(), ["first"]);
-      match(scene.reports[0], /is discarded/);
-    });
-  });
-
-  Deno.test(`a journal is replayed if ${who} ran only before it`, async () => {
-    const scene = new Scene();
-    scene.sim.host.disk.makeDirectory(DIRECTORY);
-    await scene.sim.run(() => scene.sim.host.disk.syncDirectory("/data"));
-    scene.sim.disk.writeFile(`${DIRECTORY}/${name}`, bytes);
-    await scene.cutAfter(() => scene.append(0, "second"));
-    await scene.run(() => deepEqual(scene.values(), ["first", "second"]));
-  });
-}
-
-Deno.test("verification finds what only the journal has, and a repair replays it", async () => {
-  const scene = new Scene();
-  await scene.cutAfter(() => scene.append(1, "second"));
-  const { disk } = scene.sim.host;
-  const inJournal = () =>
-    verifyDirectory(disk, DIRECTORY).findings
-      .filter(({ text }) => text.includes("journal")).map(({ path }) => path);
-  deepEqual(inJournal(), [`${DIRECTORY}/t-1`]);
-  await scene.sim.run(() =>
-    repairDirectory(disk, DIRECTORY, { truncateTail: true, report: () => {} })
-  );
-  deepEqual(inJournal(), []);
-  await scene.run(() => deepEqual(scene.values(1), ["first", "second"]));
 });

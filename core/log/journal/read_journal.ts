@@ -7,6 +7,8 @@ import { type Disk, type File, HostError } from "../../platform/host/host.ts";
 import { readWhole } from "../../platform/host/replace_file.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { isRenewed } from "../directories/recreated_logs.ts";
+import type { JournalState } from "../log_recovery/last_stop.ts";
+import { isCorruptTopicId } from "../manifest/file_checks.ts";
 import { parsePartitionName } from "../partition_files.ts";
 import {
   parsePartitionMetadata,
@@ -22,11 +24,13 @@ import {
   type Entry,
   EntryKind,
   isIntact,
-  JOURNAL_FILES,
   JOURNAL_VERSION,
+  type JournalHeader,
   paddedBytes,
   type RoundHeader,
 } from "./journal_format.ts";
+import { JOURNAL_FILES, JOURNAL_MARK } from "./journal_names.ts";
+import { FIRST_FILE_BYTES } from "./journal_rules.ts";
 import { keptBytes, type Limit, liveRounds } from "./replay_plan.ts";
 
 const CHUNK_BYTES = 4 * MIB;
@@ -37,6 +41,11 @@ const STEP_BYTES = 16 * MIB;
 export interface SegmentRange {
   /** `topic-partition`. */
   readonly name: string;
+  readonly folder: string;
+  /** False if the folder is gone, or nothing shows that it is this log's. */
+  readonly hasFolder: boolean;
+  /** Of the segment. */
+  readonly baseOffset: number;
   /** Of the `.log`. */
   readonly path: string;
   readonly position: number;
@@ -53,35 +62,50 @@ interface FoundRound extends RoundHeader {
 interface Target {
   readonly name: string;
   readonly limits: readonly Limit[];
-  /** False if the folder holds another log, or none. */
-  readonly isFound: boolean;
-  last: { readonly baseOffset: number; readonly range: SegmentRange } | null;
+  /** `deleted`: the log has left its folder, and so must its records. */
+  readonly place: "found" | "deleted" | "unknown";
+  last: SegmentRange | null;
 }
 
-export class JournalReader {
-  /** False if rounds were lost that had been written completely. */
-  readonly isComplete: boolean;
+export class JournalReader implements Disposable {
+  readonly state: JournalState;
+  /** 32 hex digits that no other journal has. */
+  readonly id: string;
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #files: ChunkedFile[] = [];
   readonly #rounds: readonly FoundRound[];
 
-  /** Both files must exist. @throws {HostError} `unsupported` for a later version's journal. */
+  /** @throws {HostError} `unsupported` for a later version's journal. */
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#directory = directory;
+    const isMarked = disk.stat(`${directory}/${JOURNAL_MARK}`) !== null;
+    const paths = JOURNAL_FILES.map((name) => `${directory}/${name}`)
+      .filter((path) => disk.stat(path) !== null);
+    // Without the mark, a single file is what a creation or a removal has left.
+    const exists = isMarked || paths.length === JOURNAL_FILES.length;
     try {
-      for (const name of JOURNAL_FILES) {
-        this.#files.push(
-          new ChunkedFile(disk.open(`${directory}/${name}`, "read")),
-        );
+      for (const path of exists ? paths : []) {
+        this.#files.push(new ChunkedFile(disk.open(path, "read")));
       }
       const salt = this.#readSalt();
-      const live = liveRounds(
-        salt === null ? [] : this.#files.flatMap((f) => intactRounds(f, salt)),
-      );
+      const intact = salt === null
+        ? []
+        : this.#files.flatMap((file) => intactRounds(file, salt));
+      const live = liveRounds(intact);
+      const wholeCount = this.#files.filter((file) =>
+        file.sizeBytes >= FIRST_FILE_BYTES &&
+        (headerOf(file) !== null || intact.some((each) =>
+          each.file === file
+        ))
+      ).length;
+      this.id = salt?.toHex().repeat(2) ?? "";
       this.#rounds = live.rounds;
-      this.isComplete = live.isComplete;
+      if (!exists) this.state = "none";
+      else if (isMarked && wholeCount < JOURNAL_FILES.length) {
+        this.state = paths.length === 0 ? "missing" : "incomplete";
+      } else this.state = live.isComplete ? "whole" : "corrupt";
     } catch (error) {
       this.close();
       throw error;
@@ -105,13 +129,13 @@ export class JournalReader {
           const { name, topicId } = decodeLabel(entry.label);
           target = {
             name,
-            isFound: this.#holdsLog(name, topicId),
+            place: this.#placeOf(name, topicId),
             limits: limits.get(name) ?? [],
             last: null,
           };
           targets.set(key, target);
         }
-        if (!target.isFound) continue;
+        if (target.place === "deleted") continue;
         const sizeBytes = keptBytes(entry, number, target.limits);
         if (sizeBytes === 0) continue;
         const range = this.#rangeFor(target, entry, ranges);
@@ -129,7 +153,11 @@ export class JournalReader {
   }
 
   close(): void {
-    for (const file of this.#files) file.close();
+    for (const file of this.#files.splice(0)) file.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   /** The range that an append continues, or a new one in `ranges`. */
@@ -141,27 +169,27 @@ export class JournalReader {
     const { name, last } = target;
     if (
       last?.baseOffset === baseOffset &&
-      last.range.position + last.range.sizeBytes === position
-    ) return last.range;
-    const file = offsetName(baseOffset) + LOG_SUFFIX;
-    const path = `${this.#directory}/${name}/${file}`;
+      last.position + last.sizeBytes === position
+    ) return last;
+    const folder = `${this.#directory}/${name}`;
     const range: SegmentRange = {
       name,
-      path,
+      folder,
+      hasFolder: target.place === "found",
+      baseOffset,
+      path: `${folder}/${offsetName(baseOffset)}${LOG_SUFFIX}`,
       position,
       parts: [],
       sizeBytes: 0,
     };
-    target.last = { baseOffset, range };
+    target.last = range;
     ranges.push(range);
     return range;
   }
 
   /** `null` if the crash came while the files were created. One intact header is enough. */
   #readSalt(): Uint8Array | null {
-    const header = this.#files
-      .map((file) => decodeHeader(file.bytesAt(0, BLOCK_BYTES)))
-      .find((each) => each !== null);
+    const header = this.#files.map(headerOf).find((each) => each !== null);
     if (header === undefined) return null;
     if (header.version === JOURNAL_VERSION) return header.salt;
     throw new HostError(
@@ -188,20 +216,33 @@ export class JournalReader {
   }
 
   /** A log gets entries only after its folder and its topic id are durable, and it is no longer `renewed`. */
-  #holdsLog(name: string, topicId: string | null): boolean {
-    const folder = `${this.#directory}/${name}`;
-    if (parsePartitionName(name) === null) return false;
-    if (isRenewed(this.#disk, folder)) return false;
-    if (topicId === null) return true;
+  #placeOf(name: string, topicId: string | null): Target["place"] {
+    const disk = this.#disk, folder = `${this.#directory}/${name}`;
+    if (parsePartitionName(name) === null) return "deleted";
+    if (disk.stat(folder) === null) {
+      const isRenamed = disk.list(this.#directory).some((each) =>
+        each.startsWith(`${name}.`) && !each.includes(this.id)
+      );
+      return isRenamed ? "deleted" : "unknown";
+    }
+    if (isRenewed(disk, folder)) return "deleted";
+    if (topicId === null) return "found";
     const path = `${folder}/${PARTITION_METADATA}`;
-    const bytes = readWhole(this.#disk, path);
+    const bytes = readWhole(disk, path);
     try {
-      return bytes !== null && parsePartitionMetadata(path, bytes) === topicId;
+      if (bytes === null) return "unknown";
+      const foundId = parsePartitionMetadata(path, bytes);
+      if (foundId === topicId) return "found";
+      return isCorruptTopicId(foundId, topicId) ? "found" : "deleted";
     } catch (error) {
-      if (error instanceof CorruptFileError) return false;
+      if (error instanceof CorruptFileError) return "unknown";
       throw error;
     }
   }
+}
+
+function headerOf(file: ChunkedFile): JournalHeader | null {
+  return decodeHeader(file.bytesAt(0, BLOCK_BYTES));
 }
 
 /** Searches the whole file, because intact rounds may follow a corrupt one. */

@@ -1,55 +1,50 @@
 // Brings the segments up to date with the journal that a crash has left, and removes the journal.
 //
-//   the appends are written again ─► their segments are synced ─► the journal is removed
+//   each append is compared with its segment ─► what is missing is written, or else set aside
+//   ─► all of it is synced ─► the journal is removed
 //
 // A replay writes only bytes that belong at their position, so it can be interrupted and repeated.
 // Recovery then treats the segments as after any crash, and rebuilds the other files from them.
 
-import { bytesEqual, concatBytes } from "../../platform/base/bytes.ts";
+import { concatBytes } from "../../platform/base/bytes.ts";
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
-import { finalSync } from "../../platform/host/final_sync.ts";
-import type { Disk, File } from "../../platform/host/host.ts";
-import { isSameBoot } from "../log_recovery/boot_id.ts";
-import { readCleanShutdown } from "../log_recovery/clean_shutdown.ts";
+import type { Disk } from "../../platform/host/host.ts";
+import { isCacheKept } from "../log_recovery/boot_id.ts";
+import {
+  readCleanShutdown,
+  removeCleanShutdown,
+} from "../log_recovery/clean_shutdown.ts";
+import {
+  decideStart,
+  type JournalState,
+  type LastStop,
+  type StartFacts,
+} from "../log_recovery/last_stop.ts";
 import {
   isManifestWithoutJournal,
   unmarkedCheckpoints,
 } from "../manifest/manifest_file.ts";
-import { JOURNAL_FILES } from "./journal_format.ts";
-import { JournalReader, type SegmentRange } from "./read_journal.ts";
+import { compareJournal, type Comparison } from "./compare_journal.ts";
+import { removeJournal } from "./journal_names.ts";
+import { JournalReader } from "./read_journal.ts";
+import { StrandedLogs, type StrandedRecords } from "./stranded_records.ts";
+import { syncFile } from "./sync_file.ts";
 
 const SYNCS_AT_ONCE = 32;
 
-/**
- * - `none`: there is no journal.
- * - `stale`: a broker that ignores the journal has run since, and may have reused its offsets.
- * - `cached`: the kernel has kept running, so the segments have all that was acknowledged.
- * - `needed`: the segments may lack acknowledged records.
- */
-type JournalState = "none" | "stale" | "cached" | "needed";
-
-function journalState(disk: Disk, directory: string): JournalState {
-  if (
-    JOURNAL_FILES.some((name) => disk.stat(`${directory}/${name}`) === null)
-  ) {
-    return "none";
-  }
-  if (
-    readCleanShutdown(disk, directory) !== null ||
-    wasUsedWithoutJournal(disk, directory)
-  ) return "stale";
-  return isSameBoot(disk, directory) ? "cached" : "needed";
-}
-
-/** Whether Apache Kafka or a release before the journal has used the directory last. */
-export function wasUsedWithoutJournal(disk: Disk, directory: string): boolean {
-  return unmarkedCheckpoints(disk, directory).length > 0 ||
-    isManifestWithoutJournal(disk, directory);
-}
-
-export interface Replayed {
-  /** Whether the journal was corrupt, so that any log may lack acknowledged records at its end. */
+/** What a replay has found, or would find. */
+export interface Replay {
+  readonly lastStop: LastStop;
+  readonly journal: JournalState;
+  /** The logs whose segments lacked records of the journal. */
+  readonly names: ReadonlySet<string>;
+  /** Whether any log may lack records that were acknowledged with `acks=all`, although the replay is done. */
   readonly mayLackRecords: boolean;
+}
+
+export interface Replayed extends Replay {
+  /** By `topic-partition`. */
+  readonly stranded: ReadonlyMap<string, StrandedRecords>;
 }
 
 /** The directory must be locked. @throws {HostError} The journal is kept then. */
@@ -58,115 +53,116 @@ export async function replayJournal(
   directory: string,
   report: (text: string) => void,
 ): Promise<Replayed> {
-  const state = journalState(disk, directory);
-  let mayLackRecords = false;
-  if (state === "stale") {
-    report(
-      `The journal of "${directory}" is discarded, because Apache Kafka or an earlier release has used the directory since`,
-    );
-  } else if (state !== "none") {
-    const paths = new Set<string>();
-    const reader = new JournalReader(disk, directory);
-    try {
-      for (const range of reader.ranges()) {
-        // After a failed fsync, a page that looks right may not be on the disk, so nothing is compared.
-        if (state === "needed") write(disk, range);
-        paths.add(range.path);
-      }
-    } finally {
-      reader.close();
-    }
-    await mapConcurrently([...paths], SYNCS_AT_ONCE, (at) => sync(disk, at));
-    mayLackRecords = state === "needed" && !reader.isComplete;
-    if (mayLackRecords) {
-      report(
-        `The journal of "${directory}" is corrupt, so its logs may lack acknowledged records; check the disk`,
-      );
-    }
-    if (state === "needed" && paths.size > 0) {
-      report(
-        `Replayed the journal of "${directory}" into ${paths.size} segment${
-          paths.size === 1 ? "" : "s"
-        }`,
-      );
-    }
+  using reader = new JournalReader(disk, directory);
+  const facts = readFacts(disk, directory, reader.state);
+  // Beside that marker, no start would look at what a replay has written.
+  if (facts.hasCleanMarker && decideStart(facts).lastStop !== "clean") {
+    await removeCleanShutdown(disk, directory);
   }
+  const stranded = new StrandedLogs(disk, directory, reader.id);
+  const held = new Set<string>(), changed = new Set<string>();
+  const replay = compare(disk, reader, facts, ({ range, need, from }) => {
+    if (need === "obsolete") return;
+    const { name, path, position, parts } = range;
+    if (need === "stranded") {
+      return stranded.add(name, concatBytes(parts).subarray(from));
+    }
+    held.add(path);
+    if (need !== "present") changed.add(path);
+    // After a failed fsync, a page that looks right may not be on the disk.
+    else if (facts.isCacheKept) return;
+    const file = disk.open(path, "write");
+    try {
+      file.writeAt(concatBytes(parts), position);
+    } finally {
+      file.close();
+    }
+  });
+  reader.close();
+  await mapConcurrently([...held], SYNCS_AT_ONCE, (at) => syncFile(disk, at));
+  await stranded.sync();
+  const replayed = { ...replay, stranded: stranded.logs };
+  for (const line of describe(directory, replayed, changed.size)) report(line);
   await removeJournal(disk, directory);
-  return { mayLackRecords };
+  return replayed;
 }
 
-/** Durably removes the files that exist. Once one is gone, the other is ignored. @throws {HostError} */
-export async function removeJournal(
+/** What a replay would find. It only reads. @throws {HostError} */
+export function pendingReplay(disk: Disk, directory: string): Replay {
+  using reader = new JournalReader(disk, directory);
+  const facts = readFacts(disk, directory, reader.state);
+  return compare(disk, reader, facts, () => {});
+}
+
+function readFacts(
   disk: Disk,
   directory: string,
-): Promise<void> {
-  const paths = JOURNAL_FILES.map((name) => `${directory}/${name}`)
-    .filter((path) => disk.stat(path) !== null);
-  for (const path of paths) await disk.unlink(path);
-  if (paths.length > 0) await finalSync(() => disk.syncDirectory(directory));
+  journal: JournalState,
+): StartFacts {
+  const hasCleanMarker = readCleanShutdown(disk, directory) !== null;
+  return {
+    journal,
+    hasCleanMarker,
+    isCacheKept: !hasCleanMarker && isCacheKept(disk, directory),
+    hasOtherWriter: !hasCleanMarker &&
+      (unmarkedCheckpoints(disk, directory).length > 0 ||
+        isManifestWithoutJournal(disk, directory)),
+  };
 }
 
-export interface PendingReplay extends Replayed {
-  /** The logs whose segments lack records of the journal. */
-  readonly names: ReadonlySet<string>;
-}
-
-/** What a replay would change. It only reads. @throws {HostError} */
-export function pendingReplay(disk: Disk, directory: string): PendingReplay {
-  const names = new Set<string>();
-  if (journalState(disk, directory) !== "needed") {
-    return { names, mayLackRecords: false };
-  }
-  const reader = new JournalReader(disk, directory);
-  try {
-    for (const range of reader.ranges()) {
-      if (names.has(range.name)) continue;
-      withSegment(disk, range, "read", (file) => {
-        const found = new Uint8Array(range.sizeBytes);
-        const count = file.readAt(found, range.position);
-        if (bytesEqual(found.subarray(0, count), concatBytes(range.parts))) {
-          return;
-        }
-        names.add(range.name);
-      });
-    }
-  } finally {
-    reader.close();
-  }
-  return { names, mayLackRecords: !reader.isComplete };
-}
-
-function write(disk: Disk, range: SegmentRange): void {
-  withSegment(
-    disk,
-    range,
-    "write",
-    (file) => file.writeAt(concatBytes(range.parts), range.position),
-  );
-}
-
-/** Skips a segment that was deleted, or that lacks earlier bytes: nothing after those was acknowledged. */
-function withSegment(
+function compare(
   disk: Disk,
-  { path, position }: SegmentRange,
-  mode: "read" | "write",
-  use: (file: File) => void,
-): void {
-  if ((disk.stat(path)?.sizeBytes ?? -1) < position) return;
-  const file = disk.open(path, mode);
-  try {
-    use(file);
-  } finally {
-    file.close();
+  reader: JournalReader,
+  facts: StartFacts,
+  apply: (comparison: Comparison) => void,
+): Replay {
+  const { trustsJournal } = decideStart(facts);
+  const names = new Set<string>();
+  let isTorn = false, isStranded = false;
+  for (const each of compareJournal(disk, reader.ranges(), trustsJournal)) {
+    const { need, range } = each;
+    if (need !== "present" && need !== "obsolete") names.add(range.name);
+    isTorn ||= need === "torn";
+    isStranded ||= need === "stranded";
+    apply(each);
   }
+  const { lastStop } = decideStart({
+    ...facts,
+    isCacheKept: facts.isCacheKept && !isTorn,
+  });
+  return {
+    lastStop,
+    journal: facts.journal,
+    names,
+    // A trusted journal strands only what follows a write that never reached the disk.
+    mayLackRecords: lastStop === "journalLost" || isStranded && !trustsJournal,
+  };
 }
 
-async function sync(disk: Disk, path: string): Promise<void> {
-  if (disk.stat(path) === null) return;
-  const file = disk.open(path, "write");
-  try {
-    await finalSync(() => file.sync());
-  } finally {
-    file.close();
+function* describe(
+  directory: string,
+  { lastStop, journal, stranded, mayLackRecords }: Replayed,
+  segmentCount: number,
+): Generator<string> {
+  if (lastStop === "journalLost") {
+    yield `The journal of "${directory}" is ${journal} after a crash, so its logs may lack records that were acknowledged with acks=all; ${
+      journal === "corrupt"
+        ? "check the disk"
+        : "a copy of a log directory must include the files whose names begin with a dot"
+    }`;
+  }
+  if (segmentCount > 0) {
+    yield `Replayed the journal of "${directory}" into ${segmentCount} segment${
+      segmentCount === 1 ? "" : "s"
+    }`;
+  }
+  for (const [name, { startOffset, endOffset, folder }] of stranded) {
+    yield `Cannot replay offsets ${startOffset} to ${
+      endOffset - 1
+    } of ${name} from the journal, because ${
+      mayLackRecords
+        ? "the log has changed since the crash"
+        : "the records before them are not on the disk"
+    }. They are kept in "${folder}"; read them with kq log dump`;
   }
 }

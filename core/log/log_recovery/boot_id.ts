@@ -1,9 +1,9 @@
 // `.kq-boot` lets startup detect that only the process has ended since a directory was
-// opened, and not the kernel. Every completed write is then in the page cache or on
-// disk, and startup need not read the records to verify that.
+// opened: neither the kernel, nor the mount of its file system. Every completed write is
+// then in the page cache or on disk, and startup need not read the records to verify that.
 //
 //   0 LF
-//   <the value of Disk.cacheId: boot, device and inode> LF
+//   <Disk.bootId: boot, device and inode> SP <Disk.mountId> LF
 //
 // Why this is safe: a kill undoes no write. At most it interrupts the write in progress
 // and leaves a prefix of it, so the file ends inside a batch, which the batch header
@@ -24,9 +24,9 @@
 // it. A run that follows a kill relies on the same, since everything it found above the
 // recovery point is treated as not synced.
 //
-// A copy of a directory has a different inode, and every boot has a different id. One
-// case is not detected: a file system that was unmounted without being flushed (by
-// force, or after it became read-only) and mounted again in the same boot.
+// A copy of a directory has a different inode, and every boot and every mount has a
+// different id. Where the system has no such ids, the file is never trusted. It does not
+// decide whether the journal is replayed, and a replay that finds a torn write refutes it.
 
 import { bytesEqual, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
@@ -39,10 +39,10 @@ import {
 /** The file's name. */
 export const KERNEL_LIFE = ".kq-boot";
 
-/** Whether the kernel has kept running since the directory was opened, without a failure. */
-export function isSameBoot(disk: Disk, directory: string): boolean {
+/** Whether the page cache has lasted since the directory was opened, without a failure. */
+export function isCacheKept(disk: Disk, directory: string): boolean {
   const wanted = contentFor(disk, directory);
-  if (wanted === null) return false;
+  if (wanted === null || disk.mountId(directory) === null) return false;
   const found = readWhole(disk, `${directory}/${KERNEL_LIFE}`);
   return found !== null && bytesEqual(found, wanted);
 }
@@ -85,6 +85,8 @@ export function distrustKernelLife(
 }
 
 function contentFor(disk: Disk, directory: string): Uint8Array | null {
-  const id = disk.cacheId(directory);
-  return id === null ? null : encodeUtf8(`0\n${id}\n`);
+  const boot = disk.bootId(directory);
+  return boot === null
+    ? null
+    : encodeUtf8(`0\n${boot} ${disk.mountId(directory) ?? ""}\n`);
 }

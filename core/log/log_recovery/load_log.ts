@@ -197,6 +197,8 @@ class LogLoader {
       findings: {
         ...findings,
         suspectOffset: findings.suspectOffset ?? this.#suspectOffset,
+        hasLostSynced: this.#logEndOffset < this.#recoveryPoint ||
+          options.expected?.lostEndOffset !== undefined,
         checkpointEpoch: this.#epochCheckpoint.latestEpoch,
       },
       epochs: this.#epochs,

@@ -41,6 +41,7 @@ export type LogFindings =
       LogIntegrity,
       | "gaps"
       | "lostEndOffset"
+      | "hasLostSynced"
       | "isUnfinishedCopy"
       | "isStartUnknown"
       | "doubt"
@@ -53,6 +54,8 @@ export type LogFindings =
 export class LogIntegrity {
   /** The latest leader epoch in the checkpoint file at this start; -1 if it had none. */
   readonly checkpointEpoch: number;
+  /** Whether this start found the log to end below its saved recovery point, which no power cut causes. */
+  readonly hasLostSynced: boolean;
   readonly #log: ListedLog;
   readonly #onSuspicion: () => void;
   #gaps: readonly Gap[];
@@ -86,6 +89,7 @@ export class LogIntegrity {
     this.#doubt = findings.doubt;
     this.#closedEndOffset = findings.closedEndOffset;
     this.checkpointEpoch = findings.checkpointEpoch ?? -1;
+    this.hasLostSynced = findings.hasLostSynced ?? false;
     this.#deleteRetentions = findings.deleteRetentions ?? [];
     this.#recentOffset = this.#nextRecentOffset = log.logEndOffset;
     if (findings.suspectOffset !== undefined) {

@@ -182,7 +182,11 @@ export class OverlayDisk implements Disk {
   }
 
   /** In-memory content is in no page cache. */
-  cacheId(): null {
+  bootId(): null {
+    return null;
+  }
+
+  mountId(): null {
     return null;
   }
 

@@ -69,7 +69,7 @@ export async function repairDirectory(
     disk,
     directory,
   );
-  // A start must find a corrupt journal, to report the loss.
+  // Only a start can report the loss.
   if (mayLackRecords) return { before, after: before };
   await replayJournal(disk, directory, options.report);
   forgetKernelLife(disk, directory);

@@ -21,7 +21,7 @@ import {
 import { DELETE_SUFFIX, parsePartitionName } from "../partition_files.ts";
 import { isRenewed } from "../directories/recreated_logs.ts";
 import { readRetired } from "../directories/retired_logs.ts";
-import { JOURNAL_FILES } from "../journal/journal_format.ts";
+import { JOURNAL_FILES } from "../journal/journal_names.ts";
 import { pendingReplay } from "../journal/replay_journal.ts";
 import { LOG_SUFFIX } from "../segment/segment.ts";
 import { TEMPORARY_SUFFIX } from "../../platform/host/replace_file.ts";
@@ -99,7 +99,11 @@ export function verifyDirectory(
   if (replay.mayLackRecords) {
     find(
       JOURNAL_FILES[0],
-      "the journal is corrupt: acknowledged records may be missing",
+      `the journal ${
+        replay.journal === "whole"
+          ? "does not fit the logs"
+          : `is ${replay.journal}`
+      }: acknowledged records may be missing; start the broker, which reports or repairs that`,
       "none",
     );
   }

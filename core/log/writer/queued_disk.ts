@@ -146,8 +146,12 @@ export class QueuedDisk implements Disk {
     return this.#at(path).space(path);
   }
 
-  cacheId(directory: string): string | null {
-    return this.#disk.cacheId(directory);
+  bootId(directory: string): string | null {
+    return this.#disk.bootId(directory);
+  }
+
+  mountId(directory: string): string | null {
+    return this.#disk.mountId(directory);
   }
 
   /** No other process may have the directory while the thread still writes to it. */

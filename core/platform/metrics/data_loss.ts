@@ -26,6 +26,13 @@ export interface DataLoss {
   readonly message: string;
 }
 
+/** The sentence of a loss report that says which promise may be broken. */
+export function acksAllClause(mayBeAmongThem: boolean): string {
+  return mayBeAmongThem
+    ? "Records with acks=all can be among the lost ones"
+    : "Only records with acks=1 or acks=0 are lost";
+}
+
 /** The cluster's durable record of losses. */
 interface Ledger {
   onAdded(): void;

@@ -1,9 +1,15 @@
 // Describes what is lost if no other replica can make up for a replica's findings. Pure.
 
+import { durabilityOf } from "../../log/journal/journal_rules.ts";
+import type { Replayed } from "../../log/journal/replay_journal.ts";
+import type { StrandedRecords } from "../../log/journal/stranded_records.ts";
 import type { Gap } from "../../log/manifest/find_gaps.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { LOG_SUFFIX, offsetName } from "../../log/segment/segment.ts";
-import type { DataLoss } from "../../platform/metrics/data_loss.ts";
+import {
+  acksAllClause,
+  type DataLoss,
+} from "../../platform/metrics/data_loss.ts";
 
 export type Loss = Pick<DataLoss, "recordCount" | "message">;
 
@@ -15,16 +21,33 @@ interface LastReplica {
   /** Why a log that existed is gone; `null` if it may never have been created. */
   readonly whyAbsent: () => string | null;
   readonly isOldSnapshot: boolean;
-  readonly hadCorruptJournal: boolean;
+  /** What the start found in the log's directory. */
+  readonly replayed: Replayed | undefined;
+  /** Records of the log that may have been acknowledged with `acks=all`, and could not be replayed. */
+  readonly stranded: StrandedRecords | undefined;
 }
 
 /** The loss of a log's end, or of the whole log. */
 export function endLoss(replica: LastReplica): Loss | null {
-  const { name, isOnlyReplica, log } = replica;
+  const { name, isOnlyReplica, log, replayed, stranded } = replica;
+  if (log !== undefined && stranded !== undefined) {
+    const { startOffset, endOffset, folder } = stranded;
+    return {
+      recordCount: endOffset - startOffset,
+      message:
+        `${name} lacks offsets ${startOffset} to ${
+          endOffset - 1
+        } that its journal had: the log was changed or moved after a crash, and no other replica was in sync. ` +
+        `${
+          acksAllClause(true)
+        }. They are kept in "${folder}"; read them with kq log dump`,
+    };
+  }
   const suspected = (cause: string): Loss => ({
     recordCount: 0,
     message:
       `${name} may have lost acknowledged records: ${cause}, and no other replica was in sync. ` +
+      `${acksAllClause(true)}. ` +
       "Check its log end offset and its groups' offsets",
   });
   // With several replicas, the election reports this.
@@ -39,7 +62,12 @@ export function endLoss(replica: LastReplica): Loss | null {
         `${name} lost at least the acknowledged offsets ${logEndOffset} to ${
           lostEndOffset - 1
         }: ` +
-        "its log ends earlier than it did before the restart, and it has no other replica",
+        "its log ends earlier than it did before the restart, and it has no other replica. " +
+        acksAllClause(
+          replayed?.lastStop !== "cut" || replayed.stranded.has(name) ||
+            log.integrity.hasLostSynced ||
+            durabilityOf(log.topic, log.config, false) !== "awaited",
+        ),
     };
   }
   if (replica.isOldSnapshot) {
@@ -47,9 +75,10 @@ export function endLoss(replica: LastReplica): Loss | null {
       "the broker started with a snapshot of its disk from before its last run",
     );
   }
-  if (replica.hadCorruptJournal) {
+  // A log's first append is synced in its segment.
+  if (replayed?.lastStop === "journalLost" && log!.logEndOffset > 0) {
     return suspected(
-      "the journal of its log directory was corrupt after a power cut",
+      `the journal of its log directory was ${replayed.journal} after a crash`,
     );
   }
   if (log?.integrity.isUnfinishedCopy) {

@@ -34,6 +34,8 @@ export interface SimDiskOptions {
   readonly hasWindowsRules?: boolean;
   /** If omitted, a host with an even seed has it. */
   readonly hasDirectIo?: boolean;
+  /** Whether an overwrite needs free space, as on btrfs and ZFS. */
+  readonly isCopyOnWrite?: boolean;
 }
 
 interface DiskContext {
@@ -57,11 +59,14 @@ export class SimDisk {
   readonly writers: SimWriters | null;
   readonly windows: WindowsRules | null;
   readonly hasDirectIo: boolean;
+  readonly isCopyOnWrite: boolean;
   capacityBytes: number;
   syncDelayMs: number | readonly [low: number, high: number];
   /** Changes with each power failure; `null` simulates a system without a boot id. */
   bootId: string | null = "boot 1";
-  #bootCount = 1;
+  /** Changes with each loss of the page cache; `null` simulates a kernel that does not tell. */
+  mountId: string | null = "mount 1";
+  #mountCount = 1;
   readonly #context: DiskContext;
   readonly #faults: SimDiskFaults;
   readonly #locks = new Set<string>();
@@ -80,6 +85,7 @@ export class SimDisk {
       ? new WindowsRules(this.tree, context.random, () => loop.nowMs)
       : null;
     this.hasDirectIo = options.hasDirectIo === true && this.windows === null;
+    this.isCopyOnWrite = options.isCopyOnWrite === true;
     this.writers = threadRandom === undefined
       ? null
       : new SimWriters(loop, threadRandom);
@@ -154,14 +160,18 @@ export class SimDisk {
    * Ends the process that uses the disk: its calls throw `SimCrash` from now on. A power
    * failure loses some or all unsynced writes (`random`, `lost`). A killed process leaves
    * them all in the kernel (`kept`), where a power failure may still lose them.
+   *
+   * @param isRemount The writes are lost in the same boot: the disk drops out, and is mounted again.
    */
-  crash(unsynced: Unsynced = "random"): void {
+  crash(unsynced: Unsynced = "random", isRemount = false): void {
     if (this.#life.isOver) return;
     this.#life.isOver = true;
     this.#locks.clear();
     this.windows?.closeAll();
-    if (unsynced !== "kept" && this.bootId !== null) {
-      this.bootId = `boot ${++this.#bootCount}`;
+    if (unsynced !== "kept") {
+      const count = ++this.#mountCount;
+      this.mountId &&= `mount ${count}`;
+      if (!isRemount) this.bootId &&= `boot ${count}`;
     }
     this.tree.crash(unsynced, this.#context.random);
     this.#usedBytes = this.tree.allocatedBytes();

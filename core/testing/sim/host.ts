@@ -25,6 +25,9 @@ import { usesWorkers } from "../../platform/host/deno/worker.ts";
 import { chooseSocketPaths, type SocketPaths } from "./socket_paths.ts";
 import { type SimThreadOptions, SimThreads } from "./threads.ts";
 
+/** See `SimHost.crash`. */
+export type CrashCause = "kill" | "power" | "remount";
+
 export interface SimHostOptions {
   /** Its name in the network. */
   readonly name?: string;
@@ -115,11 +118,11 @@ export class SimHost {
   /**
    * Ends the process. `kill`: the kernel survives, so writes are kept and peers are
    * notified. `power`: some or all unsynced writes are lost (see `unsynced`), and peers
-   * are not notified.
+   * are not notified. `remount`: writes are lost likewise, but the kernel survives.
    */
-  crash(cause: "kill" | "power", unsynced: Unsynced = "random"): void {
-    this.#end(cause);
-    this.disk.crash(cause === "kill" ? "kept" : unsynced);
+  crash(cause: CrashCause, unsynced: Unsynced = "random"): void {
+    this.#end(cause === "power" ? cause : "kill");
+    this.disk.crash(cause === "kill" ? "kept" : unsynced, cause === "remount");
   }
 
   /** Leaves the process only so many free descriptors, until it is disposed. */

@@ -27,11 +27,13 @@ export interface SimDevice {
   readonly tree: SimTree;
   readonly processId: number;
   readonly bootId: string | null;
+  readonly mountId: string | null;
   readonly capacityBytes: number;
   readonly usedBytes: number;
   readonly writers: SimWriters | null;
   readonly windows: WindowsRules | null;
   readonly hasDirectIo: boolean;
+  readonly isCopyOnWrite: boolean;
   nowMs(): number;
   /** Counts a call, which may fail or crash the process; `breakOff` applies its partial effect. */
   enter(life: SimLife, call: DiskCall, breakOff?: () => void): void;
@@ -194,11 +196,15 @@ export class SimMount implements Disk {
     tree.endSync(covered);
   }
 
-  cacheId(directory: string): string | null {
+  bootId(directory: string): string | null {
     this.#life.mustGoOn();
     const node = this.#disk.tree.find(directory);
     if (node?.kind !== "directory" || this.#disk.bootId === null) return null;
     return `${this.#disk.bootId} ${this.#disk.tree.inodeOf(node)}`;
+  }
+
+  mountId(directory: string): string | null {
+    return this.bootId(directory) === null ? null : this.#disk.mountId;
   }
 
   space(_path: string): { totalBytes: number; freeBytes: number } {
@@ -289,7 +295,13 @@ class SimFile implements File {
     const write = (bytes: Uint8Array) => {
       const { content } = this.#node;
       const growth = content.growthOf(position, bytes.length);
-      this.#disk.allocate({ action: "write", path: this.path }, growth);
+      // The old pages become free only after the new ones are written.
+      const copied = this.#disk.isCopyOnWrite ? bytes.length : 0;
+      this.#disk.allocate(
+        { action: "write", path: this.path },
+        growth + copied,
+      );
+      this.#disk.release(copied);
       content.write(bytes, position);
       this.#node.modifiedMs = this.#disk.nowMs();
     };

@@ -45,9 +45,16 @@ export interface LifeEnd {
 
 /**
  * How a process ends: by a kill, or by a power failure that loses all unsynced data or a
- * seeded part of it (sectors, directory entries and whole files).
+ * seeded part of it (sectors, directory entries and whole files). `remount` loses such a part
+ * in the same boot.
  */
-export const ENDINGS = ["kill", "lost", "torn", "torn otherwise"] as const;
+export const ENDINGS = [
+  "kill",
+  "lost",
+  "torn",
+  "torn otherwise",
+  "remount",
+] as const;
 type Ending = typeof ENDINGS[number];
 
 /** How a call fails (a write fails halfway); then the process is killed, or the power fails as well. */
@@ -213,6 +220,7 @@ function crashAt(sim: SimHost, callNumber: number, ending: Ending): void {
   sim.disk.crashAtCall(1, () => {
     if (--left !== 0) return false;
     if (ending === "kill") sim.crash("kill");
+    if (ending === "remount") sim.crash("remount");
     if (ending === "lost") sim.crash("power", "lost");
     return true;
   });

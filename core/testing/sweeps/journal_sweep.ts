@@ -9,7 +9,7 @@ import { encodeBatch } from "../../platform/record/record_batch.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirectory } from "../../log/directories/log_directory.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
-import { JOURNAL_FILES } from "../../log/journal/journal_format.ts";
+import { JOURNAL_FILES } from "../../log/journal/journal_names.ts";
 import { LARGE_BYTES, TURN_MS } from "../../log/journal/journal_rules.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { verifyPartition } from "../../log/verify/verify.ts";
@@ -256,7 +256,9 @@ async function check(host: Host, story: Story): Promise<void> {
     if (log?.topicId === null) log.assignTopicId(TOPIC_ID);
   }
   deepEqual(
-    story.reports.filter((line) => /journal.*(corrupt|discarded)/.test(line)),
+    story.reports.filter((line) =>
+      /journal.*(corrupt|incomplete|missing|has changed)/.test(line)
+    ),
     [],
   );
   for (let i = 0; i < 100 && [...dirs.moves.inFlight()].length > 0; i++) {

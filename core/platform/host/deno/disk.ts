@@ -12,6 +12,7 @@ import { diskCallEnded, waitedForDisk } from "./stalls.ts";
 import { monotonicMs } from "../linux/clock.ts";
 import { allocateAligned, openDirect } from "../linux/direct_file.ts";
 import { isKnownMissing } from "../linux/libc.ts";
+import { mountId } from "../linux/mount_id.ts";
 import { fileSystemSpace, openFilesLimit } from "../linux/posix.ts";
 import { TESTED_DENO } from "./runtime_probe.ts";
 import { uncache } from "../linux/page_cache.ts";
@@ -363,7 +364,7 @@ export class DenoDisk implements Disk {
     );
   }
 
-  cacheId(directory: string): string | null {
+  bootId(directory: string): string | null {
     try {
       const boot = Deno.readTextFileSync(BOOT_ID_PATH).trim();
       const { dev, ino } = Deno.statSync(directory);
@@ -371,6 +372,10 @@ export class DenoDisk implements Disk {
     } catch {
       return null;
     }
+  }
+
+  mountId(directory: string): string | null {
+    return mountId(directory);
   }
 
   lock(path: string): { release(): void } {

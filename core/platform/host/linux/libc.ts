@@ -28,6 +28,10 @@ const CALLS = {
     result: "i32",
   },
   clock_gettime: { parameters: ["i32", "pointer"], result: "i32" },
+  statx: {
+    parameters: ["i32", "buffer", "i32", "u32", "buffer"],
+    result: "i32",
+  },
   getpagesize: { parameters: [], result: "i32" },
   lseek: { parameters: ["i32", "i64", "i32"], result: "i64" },
   cachestat: {

@@ -148,8 +148,12 @@ export class WindowsDisk implements Disk {
     return this.#disk.space(path);
   }
 
-  cacheId(directory: string): string | null {
-    return this.#disk.cacheId(directory);
+  bootId(directory: string): string | null {
+    return this.#disk.bootId(directory);
+  }
+
+  mountId(directory: string): string | null {
+    return this.#disk.mountId(directory);
   }
 
   #remove(path: string, remove: () => void): void {

@@ -166,6 +166,7 @@ const FIELDS: Record<string, Edits> = {
     "start time": text(/\d(?=[\d.]*\n$)/),
   },
   ".lock": {},
+  "kq-journal-in-use": {},
   "coordinator/.lock": {},
   "coordinator/.reserve": {},
   "coordinator/acceptedEpoch": numbers("epoch", /\d+/),

@@ -1,0 +1,178 @@
+// Compares the appends of a journal with the segments, and finds what each needs. It only reads.
+//
+// A truncation reaches the journal a moment after the segment. So a killed process can leave
+// newer records where the journal still has the truncated ones, and the newer records stay.
+
+import { bytesEqual, concatBytes } from "../../platform/base/bytes.ts";
+import type { Disk, File } from "../../platform/host/host.ts";
+import {
+  batchBaseOffset,
+  batchPartitionLeaderEpoch,
+  batchSize,
+  MAGIC_POSITION,
+} from "../../platform/record/batch_header.ts";
+import { parseFileOffset } from "../partition_files.ts";
+import { BatchScan, WHOLE_CHUNK_BYTES } from "../segment/batch_scan.ts";
+import { checksumIsValid } from "../segment/batch_summary.ts";
+import type { SegmentRange } from "./read_journal.ts";
+
+/**
+ * - `present`: the segment has the range.
+ * - `missing`: the segment ends before the range does.
+ * - `torn`: the segment has invalid bytes in its place, which no kill can cause.
+ * - `stranded`: the range is not in the log, and cannot be put there.
+ * - `obsolete`: the log has truncated the range, or retention has deleted it.
+ */
+export type Need = "present" | "missing" | "torn" | "stranded" | "obsolete";
+
+export interface Comparison {
+  readonly range: SegmentRange;
+  readonly need: Need;
+  /** Where the first batch that differs begins in the range. */
+  readonly from: number;
+}
+
+/** How far the comparison of one log has come. */
+interface Progress {
+  /** After a replay, this segment has a batch that ends here. */
+  path: string;
+  position: number;
+  /** What holds for all later ranges. */
+  final: "stranded" | "obsolete" | null;
+}
+
+/**
+ * The caller may write a range before it takes the next one.
+ *
+ * @param isTrusted Whether the journal knows of all changes to the segments, except in the last
+ * moment. If not, a range is stranded unless it provably continues its segment.
+ * @throws {HostError}
+ */
+export function* compareJournal(
+  disk: Disk,
+  ranges: Iterable<SegmentRange>,
+  isTrusted: boolean,
+): Generator<Comparison> {
+  const logs = new Map<string, Progress>();
+  for (const range of ranges) {
+    const { name, path } = range;
+    const log = logs.get(name) ?? { path, position: 0, final: null };
+    logs.set(name, log);
+    if (log.path !== path) Object.assign(log, { path, position: 0 });
+    const comparison = log.final === null
+      ? compareRange(disk, range, log.position, isTrusted)
+      : { range, need: log.final, from: 0 };
+    const { need } = comparison;
+    if (need === "stranded" || need === "superseded") {
+      log.final = need === "superseded" && isTrusted ? "obsolete" : "stranded";
+    }
+    log.position = range.position + range.sizeBytes;
+    yield { ...comparison, need: log.final ?? need as Need };
+  }
+}
+
+/** @param knownPosition See `Progress.position`. */
+function compareRange(
+  disk: Disk,
+  range: SegmentRange,
+  knownPosition: number,
+  isTrusted: boolean,
+): Omit<Comparison, "need"> & { readonly need: Need | "superseded" } {
+  const sizeBytes = range.hasFolder
+    ? disk.stat(range.path)?.sizeBytes
+    : undefined;
+  if (sizeBytes === undefined) {
+    const isExpired = range.hasFolder &&
+      (baseOffsetsBeside(disk, range).at(0) ?? -1) > range.baseOffset;
+    return { range, need: isExpired ? "obsolete" : "stranded", from: 0 };
+  }
+  const file = disk.open(range.path, "read");
+  try {
+    const found = new Uint8Array(range.sizeBytes);
+    const held = found.subarray(0, file.readAt(found, range.position));
+    const equalBytes = equalLength(range.parts, held);
+    if (equalBytes === range.sizeBytes) {
+      return { range, need: "present", from: equalBytes };
+    }
+    const bytes = concatBytes(range.parts);
+    let from = 0;
+    while (from + batchSize(bytes, from) <= equalBytes) {
+      from += batchSize(bytes, from);
+    }
+    const batch = bytes.subarray(from, from + batchSize(bytes, from));
+    const position = range.position + from;
+    const offset = batchBaseOffset(batch);
+    const isSuperseded = hasOtherBatch(file, position, sizeBytes, batch) ||
+      baseOffsetsBeside(disk, range).some((baseOffset) =>
+        baseOffset > range.baseOffset && baseOffset <= offset
+      );
+    if (isSuperseded) return { range, need: "superseded", from };
+    const isReached = from > 0 || position === knownPosition ||
+      position <= sizeBytes &&
+        (isTrusted || leadsTo(file, knownPosition, position, offset));
+    if (!isReached) return { range, need: "stranded", from };
+    return { range, need: equalBytes < held.length ? "torn" : "missing", from };
+  } finally {
+    file.close();
+  }
+}
+
+/** How many bytes of `parts` are equal to the beginning of `found`. */
+function equalLength(parts: readonly Uint8Array[], found: Uint8Array): number {
+  let at = 0;
+  for (const part of parts) {
+    const count = Math.min(part.length, found.length - at);
+    let index = 0;
+    while (index < count && part[index] === found[at + index]) index++;
+    at += index;
+    if (index < part.length) break;
+  }
+  return at;
+}
+
+/** The base offsets of the segments of a range's log, in ascending order. */
+function baseOffsetsBeside(disk: Disk, { folder }: SegmentRange): number[] {
+  return disk.list(folder).flatMap((name) => parseFileOffset(name) ?? []);
+}
+
+/** Whether a valid batch other than `own` begins at a position. */
+function hasOtherBatch(
+  file: File,
+  position: number,
+  sizeBytes: number,
+  own: Uint8Array,
+): boolean {
+  const batch = new BatchScan(file, {
+    from: position,
+    to: sizeBytes,
+    chunkBytes: own.length,
+  }).next();
+  if (batch === null) return false;
+  const bytes = new Uint8Array(batch.sizeBytes);
+  file.readAt(bytes, position);
+  // No checksum covers the offset and the leader epoch, and a torn write can only lower them.
+  return checksumIsValid(bytes, 0) &&
+    (batch.partitionLeaderEpoch > batchPartitionLeaderEpoch(own) ||
+      !bytesEqual(
+        bytes.subarray(MAGIC_POSITION),
+        own.subarray(MAGIC_POSITION),
+      ));
+}
+
+/** Whether whole batches below an offset lead from one position to another. */
+function leadsTo(
+  file: File,
+  from: number,
+  to: number,
+  offset: number,
+): boolean {
+  const scan = new BatchScan(file, {
+    from,
+    to,
+    chunkBytes: WHOLE_CHUNK_BYTES,
+    reusesMemory: true,
+    skipsBodies: true,
+  });
+  const endOffset = scan.endOffset();
+  return endOffset !== null && endOffset <= offset && scan.fault === null;
+}
