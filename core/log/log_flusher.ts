@@ -16,6 +16,7 @@ import {
   isTransient,
   type LogDirectoryState,
 } from "./directories/log_directory_state.ts";
+import type { DurableEnd } from "./durable_end.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
@@ -27,6 +28,7 @@ interface Flushable {
   /** Segments that left the log, and that a crash may bring back as they are on the disk. */
   leaving(): readonly Segment[];
   logEndOffset(): number;
+  readonly end: DurableEnd<{ readonly sequence: number }>;
   /** Once deleted, its files may be gone at any time. */
   isDeleted(): boolean;
   isClosed(): boolean;
@@ -46,7 +48,6 @@ interface FlusherOptions {
   readonly clock: Clock;
   readonly place: Place;
   readonly directory: LogDirectoryState;
-  readonly recoveryPoint: number;
 }
 
 /** The flushes of one log. */
@@ -54,35 +55,22 @@ export class LogFlusher {
   readonly #log: Flushable;
   readonly #options: FlusherOptions;
   #recoveryPoint: number;
-  #syncedEndOffset: number;
   readonly #flushes = new SharedSync(() => this.#run());
   #cancelTimer: (() => void) | null = null;
   /** When the timer runs, in monotonic time. */
   #timerDueMs = Infinity;
-  /** Lowest end the log was truncated to during the flush in progress. */
-  #cutDuringFlush = Infinity;
   /** Whether files were removed that a crash may bring back. */
   #hasRemovedNames = false;
-  #isFlushRequired = false;
 
   constructor(log: Flushable, options: FlusherOptions) {
     this.#log = log;
     this.#options = options;
-    this.#recoveryPoint = this.#syncedEndOffset = options.recoveryPoint;
+    this.#recoveryPoint = log.end.flushedOffset;
   }
 
-  /** All offsets below survive a crash. */
+  /** As `DurableEnd.flushedOffset`, but it stays while a full disk has no space for the leader epochs. */
   get recoveryPoint(): number {
     return this.#recoveryPoint;
-  }
-
-  /** As `recoveryPoint`, but it also advances while a full disk has no space for the leader epochs. */
-  get syncedEndOffset(): number {
-    return this.#syncedEndOffset;
-  }
-
-  get isFlushRequired(): boolean {
-    return this.#isFlushRequired && !this.#log.isDeleted();
   }
 
   /**
@@ -95,7 +83,7 @@ export class LogFlusher {
   }
 
   /**
-   * As `flush`, for `syncedEndOffset`. It retries after a transient failure, such as a lack of descriptors.
+   * As `flush`, for `DurableEnd.flushedOffset`. It retries after a transient failure, such as a lack of descriptors.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the directory is offline, or the log is closed meanwhile.
    */
@@ -108,7 +96,7 @@ export class LogFlusher {
       } catch (error) {
         if (!(error instanceof KafkaError) || !directory.isOnline) throw error;
         const wantedOffset = Math.min(endOffset, this.#log.logEndOffset());
-        if (this.#syncedEndOffset >= wantedOffset) return;
+        if (this.#log.end.flushedOffset >= wantedOffset) return;
         await sleep(clock, RETRY_BACKOFF_MS);
         if (this.#log.isClosed()) throw error;
       }
@@ -132,28 +120,16 @@ export class LogFlusher {
     });
   }
 
-  /**
-   * The log was truncated: what is appended next has not been flushed. If it continues at a
-   * higher offset, the recovery point stays, because a crash can bring back the old segments.
-   */
-  truncated(endOffset: number): void {
-    this.#recoveryPoint = Math.min(this.#recoveryPoint, endOffset);
-    this.#syncedEndOffset = Math.min(this.#syncedEndOffset, endOffset);
-    this.#cutDuringFlush = Math.min(this.#cutDuringFlush, endOffset);
+  /** Call it once `DurableEnd` knows of a truncation. */
+  truncated(): void {
+    const { flushedOffset } = this.#log.end;
+    this.#recoveryPoint = Math.min(this.#recoveryPoint, flushedOffset);
     this.namesRemoved();
   }
 
   /** Makes the next flush sync the folder. */
   namesRemoved(): void {
     this.#hasRemovedNames = true;
-  }
-
-  /**
-   * Call it after a truncation whose offsets will be reused. Until the next flush, a power
-   * failure can bring back the old batches in place of new ones, with valid checksums.
-   */
-  requireFlush(): void {
-    this.#isFlushRequired = true;
   }
 
   stopTimer(): void {
@@ -164,8 +140,8 @@ export class LogFlusher {
   async #run(): Promise<void> {
     const { directory, disk, place } = this.#options;
     directory.assertOnline();
-    const end = this.#log.logEndOffset();
-    this.#cutDuringFlush = Infinity;
+    const { end } = this.#log;
+    end.flushStarted();
     this.stopTimer();
     const hasRemovedNames = this.#hasRemovedNames;
     this.#hasRemovedNames = false;
@@ -195,11 +171,9 @@ export class LogFlusher {
       throw directory.toStorageError(error);
     }
     directory.assertOnline();
-    if (this.#cutDuringFlush === Infinity) this.#isFlushRequired = false;
-    const flushed = Math.min(end, this.#cutDuringFlush);
-    this.#syncedEndOffset = Math.max(this.#syncedEndOffset, flushed);
+    end.flushEnded();
     if (postponed !== null) throw directory.toStorageError(postponed);
-    this.#recoveryPoint = Math.max(this.#recoveryPoint, flushed);
+    this.#recoveryPoint = end.flushedOffset;
   }
 }
 

@@ -21,6 +21,7 @@ import type { LogMaintenance } from "./compaction/maintenance.ts";
 import { batchBaseOffset } from "../platform/record/batch_header.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { BATCH_PREFIX_BYTES } from "./segment/batch_summary.ts";
+import type { DurableEnd } from "./durable_end.ts";
 import { assertUsable, LogGuard } from "./log_guard.ts";
 import type { TransactionEnd } from "./producers/check_producer.ts";
 import type { Place } from "./segment/file_pool.ts";
@@ -564,14 +565,24 @@ export class PartitionLog {
     return this.#storage.whenDurable();
   }
 
-  /** As `whenDurable`, without the writes of the other appends. */
-  whenSynced(): Promise<void> | null {
-    return this.#storage.durability.pending();
+  /** What is durable, and what acknowledgements wait for. */
+  get durableEnd(): Pick<
+    DurableEnd<never>,
+    "offset" | "awaitedOffset" | "truncationCount"
+  > {
+    return this.#storage.durability.end;
   }
 
-  /** No append from this offset on waits for the disk. */
-  get awaitedEndOffset(): number {
-    return this.#storage.durability.awaitedEndOffset;
+  /**
+   * Records below count for the high watermark: they are written, and no append among them still
+   * waits for the disk.
+   */
+  get safeEndOffset(): number {
+    const { offset, awaitedOffset } = this.durableEnd;
+    const { writtenEndOffset } = this;
+    return offset >= awaitedOffset
+      ? writtenEndOffset
+      : Math.min(offset, writtenEndOffset);
   }
 
   /** Called once the folder of a moved log durably has its final name. */
@@ -579,14 +590,10 @@ export class PartitionLog {
     this.#storage.useJournal();
   }
 
-  /** Starts to sync what only the journal keeps durably, because the log is about to be set aside. */
-  syncJournaled(): void {
-    this.#storage.syncJournaled();
-  }
-
   /** Whether the log was truncated to a lower offset since its last flush. */
   get hasUnflushedTruncation(): boolean {
-    return this.#storage.isFlushRequired;
+    return this.#storage.durability.end.hasUnflushedTruncation &&
+      !this.isDeleted;
   }
 
   /**
@@ -710,9 +717,9 @@ export class PartitionLog {
     this.#storage.abandon();
   }
 
-  /** Called once its folder was renamed: files stay readable, nothing more is written. */
-  markDeleted(): void {
-    this.#storage.markDeleted();
+  /** Called once its folder was renamed: files stay readable, nothing more is written. @param isKept Whether it is only set aside. */
+  markDeleted(isKept = false): void {
+    this.#storage.markDeleted(isKept);
   }
 
   /** Deletes what is before an offset, or before the log start offset if that is later. */

@@ -86,7 +86,7 @@ export function diskSuite(test: RegisterCase): void {
     disk.rename(`${root}/b`, `${root}/c`);
     strictEqual(disk.bootId(`${root}/a`), id);
     strictEqual(disk.bootId(`${root}/missing`), null);
-    strictEqual(disk.mountId(`${root}/a`), disk.mountId(`${root}/b`));
+    strictEqual(disk.mountId(`${root}/a`), disk.mountId(root));
     strictEqual(disk.mountId(`${root}/missing`), null);
   });
 

@@ -154,7 +154,7 @@ export function readPartition(
       logStartOffset,
       divergingEpoch: diverging ?? undefined,
       skipsSync: options.isFollower === true && recordSize(records) > 0 &&
-        wanted.fetchOffset >= log.awaitedEndOffset,
+        wanted.fetchOffset >= log.durableEnd.awaitedOffset,
       abortedTransactions: read?.abortedTransactions?.map((
         { producerId, firstOffset },
       ) => ({ producerId, firstOffset })) ?? null,

@@ -179,7 +179,12 @@ export class BrokerServices {
         deleted.saveOffsets(partition, offsets),
       hasTopic: (name) =>
         cluster.hasTopic(name) && !deleted.deletedNames.has(name),
-      restoringIn: (shard) => deleted.restorer.restoringIn(shard),
+      unsettledIn: (
+        shard,
+      ) => [
+        ...deleted.restorer.restoringIn(shard),
+        ...reconciler.unsettledIn(shard.partition),
+      ],
     });
     const deleted: DeletedTopics = this.deleted = new DeletedTopics({
       ...options,
@@ -216,7 +221,7 @@ export class BrokerServices {
         remote: new RemoteMarkers(host.clock, peers),
       }),
     });
-    const reconciler = this.#reconciler = new LogReconciler({
+    const reconciler: LogReconciler = this.#reconciler = new LogReconciler({
       host,
       cluster,
       logDirs,

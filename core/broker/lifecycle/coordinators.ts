@@ -31,7 +31,7 @@ export function newGroupCoordinator(
     & Pick<GroupCoordinatorOptions, "shareState">,
   trash: Pick<
     GroupCoordinatorOptions,
-    "saveOffsets" | "restoringIn" | "hasTopic"
+    "saveOffsets" | "unsettledIn" | "hasTopic"
   >,
 ): GroupCoordinator {
   return new GroupCoordinator({

@@ -123,8 +123,7 @@ export async function joinCluster(
     logger: instance.loggerOf("controller"),
     uncleanElectionDefault: () =>
       instance.configuration.config["unclean.leader.election.enable"],
-    // A broker with an embedded coordinator is the only replica of everything.
-    storage: hasEmbeddedCoordinator(config) ? undefined : {
+    storage: {
       report: () => storage!,
       minIsr: isConfigured(config, "min.insync.replicas")
         ? config["min.insync.replicas"]

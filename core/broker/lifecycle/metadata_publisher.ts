@@ -8,7 +8,10 @@ import {
   type TopicImage,
   topicsDelta,
 } from "../../replication/metadata/cluster_image.ts";
-import { hasStaleBrokerEpoch } from "../../replication/metadata/broker_epoch.ts";
+import {
+  hasStaleBrokerEpoch,
+  ownBroker,
+} from "../../replication/metadata/broker_epoch.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
 import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
 import { lineageOf } from "../../platform/base/topic_lineage.ts";
@@ -385,9 +388,9 @@ export class MetadataPublisher {
    * confirms that.
    */
   #leadershipOf(image: PartitionImage): Leadership {
-    const { brokerId: id, brokerEpoch: epoch } = this.#options.cluster;
-    const isOver = image.leader === id &&
-      hasStaleBrokerEpoch(image, { id, epoch });
+    const { cluster } = this.#options;
+    const isOver = image.leader === cluster.brokerId &&
+      hasStaleBrokerEpoch(image, ownBroker(cluster));
     return {
       leaderId: isOver ? NO_LEADER : image.leader,
       leaderEpoch: image.leaderEpoch,

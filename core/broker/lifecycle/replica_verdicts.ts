@@ -6,6 +6,7 @@ import {
   partitionName,
   type TopicPartition,
 } from "../../log/partition_files.ts";
+import { hasSyncedWrites } from "../../log/log_recovery/last_stop.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { EventTopic } from "../../platform/logging/event_kinds.ts";
 import {
@@ -27,8 +28,14 @@ import {
   gapLosses,
   type Loss,
 } from "../../replication/integrity/describe_losses.ts";
-import { assessReplica } from "../../replication/integrity/verdict.ts";
-import { hasStaleBrokerEpoch } from "../../replication/metadata/broker_epoch.ts";
+import {
+  assessReplica,
+  lacksOnlyUnsynced,
+} from "../../replication/integrity/verdict.ts";
+import {
+  hasStaleBrokerEpoch,
+  ownBroker,
+} from "../../replication/metadata/broker_epoch.ts";
 import type { StorageReport } from "../../replication/metadata/broker_start.ts";
 import {
   type PartitionImage,
@@ -65,7 +72,7 @@ export class ReplicaVerdicts {
   /** Call it once the logs are open, before any is created, and before the broker registers. */
   assess(): StorageReport {
     const { logDirs, cluster: { image, brokerId }, logger } = this.#options;
-    let isComplete = true;
+    let isComplete = true, hasSynced = true, hasShortLog = false;
     const missing = new EventTopics();
     for (const topic of image.topics.values()) {
       for (const partition of topic.partitions) {
@@ -81,13 +88,23 @@ export class ReplicaVerdicts {
         if (isLastInSync(partition, brokerId)) {
           this.#reportEnd(topic, partition, log);
         }
-        if (verdict === "complete" || replicas.length === 1) continue;
+        if (verdict === "complete") continue;
+        if (replicas.length === 1) {
+          hasShortLog ||= log === undefined
+            ? this.#whyAbsent(topic, index) !== null
+            : verdict === "tailUnknown" || log.integrity.lostEndOffset !== -1;
+          continue;
+        }
+        const isMissing = verdict === "new" &&
+          this.#missingFrom(topic, index) !== null;
         if (isr.includes(brokerId) || elr.some(({ id }) => id === brokerId)) {
           isComplete = false;
+          // A power cut can take the folder of a log that has never had a record.
+          hasSynced &&= log === undefined
+            ? !isMissing
+            : lacksOnlyUnsynced(log.integrity);
         }
-        if (verdict === "new" && this.#missingFrom(topic, index) !== null) {
-          missing.add(topic.name, index, leaderEpoch);
-        }
+        if (isMissing) missing.add(topic.name, index, leaderEpoch);
         if (verdict !== "damaged") continue;
         logger(
           `The log of ${log!.name} ${
@@ -110,7 +127,7 @@ export class ReplicaVerdicts {
         this.#damageFacts(topics, "the partition's folder was missing"),
       );
     }
-    return this.#storageReport(isComplete);
+    return { ...this.#storageReport(isComplete, hasSynced), hasShortLog };
   }
 
   /** Call it once the broker is registered, and the losses that `assess` found are saved. */
@@ -126,11 +143,11 @@ export class ReplicaVerdicts {
 
   /** A damaged log that leads is the best there is. Once its loss is recorded, it counts as complete. */
   #acceptGapsOfLeaders(): void {
-    const { image, brokerId: id, brokerEpoch: epoch } = this.#options.cluster;
+    const { cluster } = this.#options;
     for (const log of this.#suspect) {
-      const partition = partitionOf(image, log.topic, log.partition);
-      const isLeader = partition?.leader === id &&
-        !hasStaleBrokerEpoch(partition, { id, epoch });
+      const partition = partitionOf(cluster.image, log.topic, log.partition);
+      const isLeader = partition?.leader === cluster.brokerId &&
+        !hasStaleBrokerEpoch(partition, ownBroker(cluster));
       if (isLeader || !log.isOpen) this.#suspect.delete(log);
       if (!isLeader || !log.isOpen) continue;
       const { doubt } = log.integrity;
@@ -174,7 +191,7 @@ export class ReplicaVerdicts {
     )?.path ?? null;
   }
 
-  #storageReport(isComplete: boolean): StorageReport {
+  #storageReport(isComplete: boolean, hasSynced: boolean): StorageReport {
     const { host: { disk }, logDirs: { directories }, cluster } = this.#options;
     const [{ path, state }] = directories;
     const killedIn = state.isOnline
@@ -189,7 +206,13 @@ export class ReplicaVerdicts {
     const isIntact = isComplete && lastEpoch !== null &&
       others.every((epoch) => epoch === lastEpoch);
     if (!isIntact) {
-      return { kind: this.#isEmpty ? "empty" : "unclean", lastEpoch: -1 };
+      if (this.#isEmpty) return { kind: "empty", lastEpoch: -1 };
+      const isSynced = hasSynced && !this.#isOldSnapshot &&
+        directories.every(({ state, wasUnused, replayed }) =>
+          state.isOnline && !wasUnused && hasSyncedWrites(replayed.lastStop) &&
+          !replayed.mayLackRecords
+        );
+      return { kind: isSynced ? "synced" : "unclean", lastEpoch: -1 };
     }
     const lastStartedMs = startTimeOf(disk, path, lastEpoch);
     return { kind: "intact", lastEpoch, lastStartedMs };

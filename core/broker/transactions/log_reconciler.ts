@@ -3,7 +3,8 @@
 // A transaction whose marker was lost looks open, and the producer's next commit would
 // commit it even if it was aborted. So the leader holds back that producer and its
 // markers, asks the coordinators how the transaction ended, and writes the marker again.
-// It also reports groups whose committed offset is beyond the log end offset.
+// It also has committed offsets in the lost tail moved back, and reports them. Until then, this
+// broker's own group coordinator does not return the offsets of that topic.
 //
 // An undeleted log lacks the markers of the transactions that ended while it was deleted.
 
@@ -17,18 +18,19 @@ import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
 import { sleep } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { durabilityOf } from "../../log/journal/journal_rules.ts";
-import {
-  hasAllWrites,
-  hasSyncedWrites,
-} from "../../log/log_recovery/last_stop.ts";
+import { hasSyncedWrites } from "../../log/log_recovery/last_stop.ts";
+import { partitionName } from "../../log/partition_files.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { ActiveProducer } from "../../log/producers/producer_state.ts";
-import type {
-  DataLosses,
-  DataLossKind,
+import {
+  acksAllClause,
+  type DataLosses,
+  type DataLossKind,
 } from "../../platform/metrics/data_loss.ts";
+import { mayHaveLostTails } from "../../replication/metadata/broker_start.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   NO_MARKER,
@@ -47,11 +49,16 @@ import {
 } from "./search_coordinators.ts";
 import type { LocalMarkers } from "./transaction_markers.ts";
 import { type Backoff, backoffMs } from "../../platform/base/backoff.ts";
-import { assessReplica } from "../../replication/integrity/verdict.ts";
+import {
+  assessReplica,
+  lacksOnlyUnsynced,
+} from "../../replication/integrity/verdict.ts";
 
 const RECONCILE_LOGS = exchange(reconcileLogsRequest, reconcileLogsResponse);
 
 const BACKOFF: Backoff = { firstMs: 20, maxMs: 2000 };
+/** Offsets are withheld no longer than this, in case a log never gets its leader. */
+const WITHHOLD_MS_MAX = 10_000;
 /** How many segments are searched for a producer's previous marker. */
 const SEARCHED_SEGMENTS = 2;
 
@@ -74,17 +81,23 @@ interface HeldTransaction extends ActiveProducer {
 }
 
 interface LogEnd {
+  readonly partition: Partition;
   readonly log: PartitionLog;
-  readonly endOffset: number;
+  endOffset: number;
+  readonly leaderEpoch: number;
   readonly sinceMs: number;
+  readonly mayLackSynced: boolean;
+  /** This broker's partitions of `__consumer_offsets` that have no offset beyond the end any more. */
+  readonly searched: Set<number>;
   readonly reportedGroups: Set<string>;
 }
 
 /** Reconciles the logs that one broker leads. */
 export class LogReconciler {
   readonly #options: LogReconcilerOptions;
-  /** Logs that were not complete at the start, and have not been led since. */
-  readonly #recovered: WeakSet<PartitionLog>;
+  /** The topics of this broker's partitions with one replica that were not complete at the start, by partition name, until they are led. */
+  readonly #recovered = new Map<string, string>();
+  readonly #startedMs: number;
   /** Logs that went through a power cut without an intact journal. */
   readonly #unjournaled: WeakSet<PartitionLog>;
   /** The `leadershipId` in which each partition was last examined. */
@@ -96,15 +109,20 @@ export class LogReconciler {
 
   constructor(options: LogReconcilerOptions) {
     this.#options = options;
-    this.#recovered = new WeakSet(
-      options.logDirs.directories
-        .flatMap(({ logs, replayed }) => {
-          const mayHaveLostWrites = !hasAllWrites(replayed.lastStop);
-          return [...logs.values()].filter(({ integrity }) =>
-            assessReplica(integrity, { mayHaveLostWrites }) !== "complete"
-          );
-        }),
-    );
+    this.#startedMs = options.host.clock.monotonicMs();
+    const { image, brokerId, brokerEpoch } = options.cluster;
+    const own = image.brokers.get(brokerId);
+    const isAnyShort = own !== undefined &&
+      mayHaveLostTails(own, brokerEpoch - 1);
+    for (const { name, partitions } of image.topics.values()) {
+      for (const { index, replicas, partitionEpoch } of partitions) {
+        if (replicas.length > 1 || replicas[0] !== brokerId) continue;
+        const integrity = options.logDirs.log(name, index)?.integrity;
+        const isRecovered = isAnyShort && partitionEpoch >= 0 ||
+          integrity !== undefined && assessReplica(integrity) !== "complete";
+        if (isRecovered) this.#recovered.set(partitionName(name, index), name);
+      }
+    }
     this.#unjournaled = new WeakSet(
       options.logDirs.directories.flatMap(({ logs, replayed }) =>
         hasSyncedWrites(replayed.lastStop) && !replayed.mayLackRecords
@@ -135,22 +153,28 @@ export class LogReconciler {
   }
 
   #holdAfterRecovery(partition: Partition, log: PartitionLog): void {
-    const { recoveryEpoch, leaderEpoch, replicas, isRecovering } =
-      partition.leadership;
+    const { recoveryEpoch, leaderEpoch, isRecovering } = partition.leadership;
     const isFresh = recoveryEpoch === leaderEpoch ||
-      (this.#recovered.delete(log) && replicas.length === 1);
+      this.#recovered.has(log.name);
+    this.#recovered.delete(log.name);
+    const hasAllMarkers = !isRecovering && !this.#unjournaled.has(log) &&
+      durabilityOf(log.topic, log.config, false) === "awaited" &&
+      assessReplica(log.integrity) === "complete";
     if (isFresh) {
       // Records with acks=1 may be lost, although a group has committed them or a transaction has them.
       this.#logEnds.add({
+        partition,
         log,
         endOffset: log.logEndOffset,
+        leaderEpoch,
+        mayLackSynced: isRecovering === true || this.#unjournaled.has(log) ||
+          log.logEndOffset === 0 || !lacksOnlyUnsynced(log.integrity) ||
+          durabilityOf(log.topic, log.config, false) !== "awaited",
+        searched: new Set(),
         sinceMs: this.#options.host.clock.monotonicMs(),
         reportedGroups: new Set(),
       });
     }
-    const hasAllMarkers = !isRecovering && !this.#unjournaled.has(log) &&
-      durabilityOf(log.topic, log.config, false) === "awaited" &&
-      assessReplica(log.integrity) === "complete";
     if (hasAllMarkers) return;
     if (isFresh) {
       this.#hold(partition, log, log.logEndOffset);
@@ -162,6 +186,19 @@ export class LogReconciler {
         log.endOffsetForEpoch(recoveryEpoch - 1).endOffset,
       );
     }
+  }
+
+  /** The topics of which a partition of `__consumer_offsets` on this broker may still have offsets in a lost tail. */
+  unsettledIn(offsetsPartition: number): string[] {
+    if (this.#recovered.size + this.#logEnds.size === 0) return [];
+    const fromMs = this.#options.host.clock.monotonicMs() - WITHHOLD_MS_MAX;
+    return [
+      ...this.#startedMs > fromMs ? this.#recovered.values() : [],
+      ...this.#logEnds.values()
+        .filter(({ sinceMs, searched }) =>
+          sinceMs > fromMs && !searched.has(offsetsPartition)
+        ).map(({ log }) => log.topic),
+    ];
   }
 
   close(): void {
@@ -215,7 +252,8 @@ export class LogReconciler {
 
   async #askCoordinators(): Promise<void> {
     const { host, cluster, peers, formerNameOf, logger } = this.#options;
-    const [held, logEnds] = [[...this.#held], [...this.#logEnds]];
+    const held = [...this.#held];
+    const logEnds = [...this.#logEnds].filter(hasFinalEnd);
     const others = [...cluster.image.brokers.values()]
       .filter(({ id }) => id !== cluster.brokerId);
     if (others.some(({ start }) => start === undefined)) {
@@ -245,13 +283,24 @@ export class LogReconciler {
         previousMarkerMs,
       })),
       logEnds: logEnds.map((
-        { log: { topic, partition }, endOffset, sinceMs },
+        { log: { topic, partition }, endOffset, leaderEpoch, sinceMs },
       ) => (
-        { topic, partition, endOffset, ageMs: Math.ceil(nowMs - sinceMs) }
+        {
+          topic,
+          partition,
+          endOffset,
+          leaderEpoch,
+          ageMs: Math.ceil(nowMs - sinceMs),
+        }
       )),
     };
     const responses = (await Promise.all([
-      searchCoordinators(this.#options, request),
+      searchCoordinators(this.#options, request).then((response) => {
+        for (const { searched } of logEnds) {
+          for (const each of response.offsetsPartitions) searched.add(each);
+        }
+        return response;
+      }),
       ...others.map(({ id }) =>
         peers.ask(id, RECONCILE_LOGS, request).catch(() => null)
       ),
@@ -323,7 +372,8 @@ export class LogReconciler {
     { offsetsBeyondEnd }: ReconcileLogsResponse,
   ): void {
     for (const { logIndex, groupId, offset } of offsetsBeyondEnd) {
-      const { log, endOffset, reportedGroups } = logEnds[logIndex];
+      const { log, endOffset, mayLackSynced, reportedGroups } =
+        logEnds[logIndex];
       if (reportedGroups.has(groupId)) continue;
       reportedGroups.add(groupId);
       this.#reportLoss(
@@ -332,7 +382,9 @@ export class LogReconciler {
         offset - endOffset,
         `Group ${
           JSON.stringify(groupId)
-        } has committed offset ${offset} of ${log.name}, but the log ended at ${endOffset} after recovery. The group would skip new records; reset it to offset ${endOffset}`,
+        } had committed offset ${offset} of ${log.name}, but the log ended at ${endOffset} after recovery, so its offset was moved back to ${endOffset}. ${
+          acksAllClause(mayLackSynced)
+        }`,
       );
     }
   }
@@ -354,6 +406,20 @@ export class LogReconciler {
       message,
     });
   }
+}
+
+/** A tiered log may still continue after the records in its object store. */
+function hasFinalEnd(end: LogEnd): boolean {
+  const { partition, log } = end;
+  if (!log.config["remote.storage.enable"] || !log.isOpen) return true;
+  try {
+    if (partition.leaderState !== null) partition.leaderLog(-1);
+  } catch (error) {
+    if (error instanceof KafkaError) return false;
+    throw error;
+  }
+  end.endOffset = Math.max(end.endOffset, log.logStartOffset);
+  return true;
 }
 
 /** The time of the producer's last marker before its open transaction, in the same epoch. */

@@ -1,5 +1,5 @@
 // The coordinators' side of `log_reconciler.ts`: looks up the outcomes of transactions,
-// aborts those that may have lost records, and finds committed offsets beyond a log's end.
+// aborts those that may have lost records, and moves committed offsets back to their log's end.
 
 import { JobTurn } from "../../platform/host/turns.ts";
 import { loadShard } from "../../coordinators/shards/load_shard.ts";
@@ -23,6 +23,7 @@ import type {
 } from "../../platform/wire/kafka/messages/reconcile_logs.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
+import { rewindOffsets } from "../../coordinators/groups/rewind_offsets.ts";
 import type { GroupCoordinator } from "../../coordinators/groups/group_coordinator.ts";
 import type { TransactionCoordinator } from "../../coordinators/transactions/transaction_coordinator.ts";
 
@@ -45,7 +46,7 @@ export async function searchCoordinators(
   const nowMs = broker.host.clock.wallMs();
   const logEnds = new Map(request.logEnds.map((each, logIndex) => [
     `${each.partition} ${each.topic}`,
-    { logIndex, endOffset: each.endOffset, sinceMs: nowMs - each.ageMs },
+    { ...each, logIndex, sinceMs: nowMs - each.ageMs },
   ]));
   const outcomes: number[] = request.transactions.map(() => Outcome.NOT_FOUND);
   const transactionPartitions: number[] = [];
@@ -68,32 +69,29 @@ export async function searchCoordinators(
       if (!(error instanceof KafkaError)) throw error;
     }
   }
-  const shards = [...broker.groups.shards()].filter(({ isActive }) => isActive);
+  const offsetsPartitions: number[] = [];
   const offsetsBeyondEnd: ReconcileLogsResponse["offsetsBeyondEnd"] = [];
   const turn = new JobTurn(broker.host.clock);
-  for (const { state: { offsets } } of shards) {
-    for (const groupId of offsets.groupIds()) {
-      for (const [topic, partitions] of offsets.of(groupId)) {
-        for (const [partition, { offset, commitTimestampMs }] of partitions) {
-          const end = logEnds.get(`${partition} ${topic}`);
-          if (
-            end && offset > end.endOffset && commitTimestampMs < end.sinceMs
-          ) {
-            offsetsBeyondEnd.push({
-              logIndex: end.logIndex,
-              groupId,
-              offset: Math.min(Number(offset), Number.MAX_SAFE_INTEGER),
-            });
-          }
-        }
+  await Promise.all([...broker.groups.shards()].map(async (shard) => {
+    try {
+      const rewound = await rewindOffsets(
+        shard,
+        (topic, partition) => logEnds.get(`${partition} ${topic}`),
+        turn,
+      );
+      for (const { end: { logIndex }, groupId, offset } of rewound) {
+        offsetsBeyondEnd.push({ logIndex, groupId, offset });
       }
-      if (turn.isOver()) await turn.next();
+      offsetsPartitions.push(shard.partition);
+    } catch (error) {
+      // The partition is loading, has moved or is not writable; the leader retries.
+      if (!(error instanceof KafkaError)) throw error;
     }
-  }
+  }));
   return {
     errorCode: ErrorCode.NONE,
     transactionPartitions,
-    offsetsPartitions: shards.map(({ partition }) => partition),
+    offsetsPartitions,
     outcomes,
     offsetsBeyondEnd,
   };

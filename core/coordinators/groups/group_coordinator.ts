@@ -61,8 +61,8 @@ export interface GroupCoordinatorOptions {
   readonly hasTopic: (name: string) => boolean;
   /** Saves the offsets of deleted topics before their tombstones are written. */
   readonly saveOffsets?: SaveOffsets;
-  /** Names of the undeleted topics of which a shard may still lack offsets. */
-  readonly restoringIn?: (shard: GroupShard) => readonly string[];
+  /** Names of the topics of which a shard may still lack offsets, or have some beyond a recovered log. */
+  readonly unsettledIn?: (shard: GroupShard) => readonly string[];
   /** Reaches the share coordinators. */
   readonly shareState: ShareStateAdmin;
   readonly logger: Logger;
@@ -177,7 +177,7 @@ export class GroupCoordinator {
    * Checks that a shard has the right offsets of these topics, or of all for `null`.
    *
    * @throws {KafkaError} COORDINATOR_LOAD_IN_PROGRESS while the offsets of an undeleted
-   * topic are restored, or those of a deleted topic cannot be marked.
+   * topic are restored, those of a recovered log are moved back, or those of a deleted topic cannot be marked.
    */
   checkOffsetsReadable(
     shard: GroupShard,
@@ -185,7 +185,7 @@ export class GroupCoordinator {
   ): void {
     const unreadable = new Set([
       ...this.#deletions.unmarkedIn(shard)?.keys() ?? [],
-      ...this.#options.restoringIn?.(shard) ?? [],
+      ...this.#options.unsettledIn?.(shard) ?? [],
     ]);
     if (unreadable.size === 0) return;
     if (topics === null || topics.some(({ name }) => unreadable.has(name))) {

@@ -25,7 +25,7 @@ const TAGGED_VALUE_VERSION = 4;
 
 /** The longest string whose length fits an int16. */
 const STRING_BYTES_MAX = 32_767;
-const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
+export const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 
 interface OffsetRecord {
   readonly key: Infer<typeof offsetCommitKey>;

@@ -43,6 +43,9 @@ const NEARLY_FULL_MS = 10 * MINUTE_MS;
 /** Shorter than the interval of retention checks, so that their copies do not keep a disk full. */
 const JUST_FULL_MS = MINUTE_MS;
 
+/** The journal repeats a blocked write many times within this time. */
+const BLOCKED_MS = 1000;
+
 interface DiskSpaceOptions {
   readonly host: Host;
   readonly path: string;
@@ -109,6 +112,8 @@ export class FreeSpace {
   /** When a check last found that clients have all but reached the reserve. */
   #fullMs = -Infinity;
   #rejectedMs = -Infinity;
+  #blocked: { readonly error: HostError; readonly timeMs: number } | null =
+    null;
   #compactedSegmentBytes = Infinity;
   /** Appended bytes after which to check again. */
   #lookAfterBytes = LOOK_MIN_BYTES;
@@ -128,7 +133,8 @@ export class FreeSpace {
 
   /** Whether replication has used up its half of the reserved space. */
   get isExhausted(): boolean {
-    return this.#replicaBytes < Math.max(EXHAUSTED_BYTES, this.#waitingBytes);
+    return this.#blocked !== null ||
+      this.#replicaBytes < Math.max(EXHAUSTED_BYTES, this.#waitingBytes);
   }
 
   /**
@@ -178,6 +184,19 @@ export class FreeSpace {
   noteFull(): void {
     this.#cautiousLooks = CAUTIOUS_LOOKS;
     this.#rejectedMs = this.#options.host.clock.monotonicMs();
+  }
+
+  /** A write that acknowledgements wait for has found no space, whatever the file system reports. */
+  noteBlocked(error: HostError): void {
+    const isNew = this.#blocked === null;
+    this.#blocked = { error, timeMs: this.#options.host.clock.monotonicMs() };
+    this.noteFull();
+    if (isNew) this.look();
+  }
+
+  /** The error of that write, until a check finds that it is no longer repeated. */
+  get blockedBy(): HostError | null {
+    return this.#blocked?.error ?? null;
   }
 
   /** Whether a batch was rejected for lack of space a moment ago. */
@@ -240,6 +259,10 @@ export class FreeSpace {
     const { path, report, brokerCount = 1 } = this.#options;
     this.#appendedBytes = 0;
     if (this.#cautiousLooks > 0) this.#cautiousLooks--;
+    const nowMs = this.#options.host.clock.monotonicMs();
+    if (nowMs - (this.#blocked?.timeMs ?? 0) >= BLOCKED_MS) {
+      this.#blocked = null;
+    }
     const space = this.#measure();
     if (space === null) return;
     const { freeBytes, limitBytes, tightBytes } = space;
@@ -256,23 +279,26 @@ export class FreeSpace {
     const isWaiting = this.#waitingBytes > 0;
     this.#isTight ||= isWaiting;
     if (this.mayFillUp) {
-      this.#nearlyFullMs = this.#options.host.clock.monotonicMs();
+      this.#nearlyFullMs = nowMs;
       void this.removals.runNow();
     }
     if (isWaiting || freeBytes <= limitBytes * (1 + MARGIN)) {
-      this.#fullMs = this.#options.host.clock.monotonicMs();
+      this.#fullMs = nowMs;
     }
     const wasLow = this.isLow;
+    const { blockedBy } = this;
     if (
-      isWaiting || freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)
+      blockedBy !== null || isWaiting ||
+      freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)
     ) {
       const waiting = isWaiting
         ? `replication needs ${this.#waitingBytes}, `
         : "";
-      this.#rejection =
-        `Log directory "${path}" is nearly full: ${freeBytes} bytes are ` +
-        `free, ${waiting}and log.dirs.min.free.bytes keeps ${limitBytes}; writes ` +
-        "resume when there is enough free space.";
+      this.#rejection = blockedBy !== null
+        ? `Log directory "${path}" is full: ${blockedBy.message}; writes resume when there is enough free space.`
+        : `Log directory "${path}" is nearly full: ${freeBytes} bytes are ` +
+          `free, ${waiting}and log.dirs.min.free.bytes keeps ${limitBytes}; writes ` +
+          "resume when there is enough free space.";
       if (!wasLow) {
         report(
           this.#rejection,

@@ -170,6 +170,7 @@ export class LogDirectory {
     this.#journal = new Journal({
       ...shared,
       prepare: () => this.#markAsCurrent(),
+      onFull: (error) => this.freeSpace.noteBlocked(error),
       onWrite: (written) => {
         const ended = options.pool.onSync?.();
         if (ended !== undefined) written.then(ended, ended);
@@ -244,7 +245,7 @@ export class LogDirectory {
           formatMetaProperties(identity),
         );
       }
-      await this.#loadLogs();
+      await this.#loadLogs(marker !== null);
       if (this.#isSound) noteKernelLife(disk, this.path);
       else forgetKernelLife(disk, this.path);
     } catch (error) {
@@ -256,6 +257,7 @@ export class LogDirectory {
       ...this.#options,
       isNearlyFull: () => this.freeSpace.mayFillUp,
       onFull: () => this.freeSpace.noteFull(),
+      blockedBy: () => this.freeSpace.blockedBy,
       onFailure: (error) => this.state.fail(error),
     });
   }
@@ -464,7 +466,7 @@ export class LogDirectory {
     if (this.#lock !== null) distrustKernelLife(host.disk, this.path, report);
   }
 
-  async #loadLogs(): Promise<void> {
+  async #loadLogs(hasCleanMarker: boolean): Promise<void> {
     const { host, report } = this.#options;
     const { lastStop, journal, names: replayedNames } = this.#replayed;
     const unmarked = unmarkedCheckpoints(host.disk, this.path);
@@ -508,8 +510,8 @@ export class LogDirectory {
         ...partition,
         place: { path },
         config: configOf(partition.topic),
-        isClean: this.wasClean,
-        // A replay may have brought back records that the leader epoch checkpoint has forgotten.
+        // The log's other files may not know the records that a replay has written.
+        isClean: hasCleanMarker && !replayedNames.has(name),
         wasKilled: lastStop === "killed" && !replayedNames.has(name),
         recoveryPoint: offsets.recoveryPoint.get(name) ?? 0,
         logStartOffset: offsets.logStart.get(name) ?? 0,
@@ -558,7 +560,7 @@ export class LogDirectory {
     // Until a recovered log is flushed, its leader could only offer the checkpoint's high watermark.
     await mapConcurrently(
       [...this.logs.values()].filter((log) =>
-        log.recoveryPoint < log.awaitedEndOffset
+        log.recoveryPoint < log.durableEnd.awaitedOffset
       ),
       SYNCS_AT_ONCE,
       (log) => log.flush().catch(() => {}),

@@ -107,7 +107,6 @@ export class LogRemovals {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   setAside(log: PartitionLog): string {
-    log.syncJournaled();
     this.#rename(log, strayName);
     log.abandon();
     return log.place.path;
@@ -122,7 +121,6 @@ export class LogRemovals {
     const { clock, disk } = this.#options.host;
     // Marked first: after a kill in between, a stray folder without its facts could not be restored.
     const retired = markRetired(disk, log, clock.wallMs());
-    log.syncJournaled();
     this.#rename(log, retiredName);
     this.retired.add(retired);
     this.#releaseLater(log, () => this.retired.has(retired));
@@ -204,7 +202,7 @@ export class LogRemovals {
     this.#options.state.guard(() => host.disk.rename(log.place.path, path));
     log.place.path = path;
     noteFileChange();
-    log.markDeleted();
+    log.markDeleted(nameOf !== deletedName);
     this.#options.onRemoved(log);
   }
 

@@ -11,13 +11,17 @@
 //
 // The journal may decline an append: before its files exist, or while one is full and the other
 // is not recycled. The log then syncs its own segment, so nothing ever waits for space here.
-// A failed write is final: the directory goes offline.
+// A write that finds the disk full is repeated, and the directory rejects clients' records meanwhile.
+// Any other failed write is final: the directory goes offline.
 
 import { assert } from "../../platform/base/assert.ts";
-import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
+import {
+  BACKGROUND_BACKOFF_MS,
+  RETRY_BACKOFF_MS,
+} from "../../platform/base/backoff.ts";
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { ignore } from "../../platform/base/ignore.ts";
-import type { Host } from "../../platform/host/host.ts";
+import { type Host, type HostError, sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import { allocateBlocks, JournalFile } from "./journal_file.ts";
@@ -57,6 +61,8 @@ interface JournalOptions {
   readonly state: LogDirectoryState;
   /** Runs before the files are created. A failure postpones that. */
   readonly prepare: () => Promise<void>;
+  /** Called with the error of each write that finds the disk full. */
+  readonly onFull: (error: HostError) => void;
   /** Called with each write of a round. */
   readonly onWrite: (written: Promise<void>) => void;
 }
@@ -65,7 +71,6 @@ interface JournalOptions {
 export class Round {
   readonly sequence: number;
   readonly outcome = Promise.withResolvers<void>();
-  isDurable = false;
   /** Whether it is written as soon as possible. */
   isDue = false;
 
@@ -160,6 +165,11 @@ export class Journal {
     this.#hurry(round);
   }
 
+  /** The rounds up to this sequence are durable. */
+  get lastDurable(): number {
+    return this.#lastDurable;
+  }
+
   /** Whether a replay could still apply a round. */
   isLive(round: Round): boolean {
     return round.sequence >= this.#durableFirstLive;
@@ -175,7 +185,7 @@ export class Journal {
 
   /** Writes a round now. @returns `null` if it is durable. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   whenDurable(round: Round): Promise<void> | null {
-    if (round.isDurable) return null;
+    if (round.sequence <= this.#lastDurable) return null;
     this.#hurry(round);
     return round.outcome.promise;
   }
@@ -198,11 +208,9 @@ export class Journal {
     }
   }
 
-  /** Removes the files. All logs must be flushed. @throws {HostError} */
+  /** Removes the files. All logs must be flushed, so no round is needed any more. @throws {HostError} */
   async close(): Promise<void> {
-    if (this.#round !== null) {
-      await this.whenDurable(this.#round)?.catch(ignore);
-    }
+    if (this.#options.state.isOnline) this.#round?.outcome.resolve();
     await this.abandon();
     this.#options.state.assertOnline();
     const { host, path } = this.#options;
@@ -222,6 +230,12 @@ export class Journal {
   }
 
   readonly #isOpen = (): boolean => this.#state === "open";
+
+  readonly #whenFull = async (error: HostError): Promise<void> => {
+    this.#options.onFull(error);
+    await sleep(this.#options.host.clock, RETRY_BACKOFF_MS);
+    if (!this.#isOpen()) throw this.#closedError();
+  };
 
   #closedError(): KafkaError {
     return new KafkaError(
@@ -254,7 +268,12 @@ export class Journal {
       for (const name of JOURNAL_FILES) {
         if (!isWanted()) return;
         this.#files.push(
-          await JournalFile.create(disk, `${path}/${name}`, this.#salt),
+          await JournalFile.create(
+            disk,
+            `${path}/${name}`,
+            this.#salt,
+            this.#whenFull,
+          ),
         );
       }
       await markJournal(disk, path);
@@ -318,7 +337,6 @@ export class Journal {
       }
       this.#lastDurable = sequence;
       this.#durableFirstLive = firstLive;
-      round.isDurable = true;
       round.outcome.resolve();
     } catch (error) {
       round.outcome.reject(state.toStorageError(error));

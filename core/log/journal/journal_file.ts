@@ -1,5 +1,8 @@
 // One of a journal's two files. It is filled with zeros before its use, so that a round changes
 // no metadata of the file system, and costs one write to the device.
+//
+// On btrfs and ZFS, such an overwrite still needs free space. A write that finds none is repeated
+// whole, from memory, so nothing rests on the sync that failed.
 
 import { MIB } from "../../platform/base/units.ts";
 import { finalSync } from "../../platform/host/final_sync.ts";
@@ -21,6 +24,9 @@ export function allocateBlocks(disk: Disk, sizeBytes: number): Uint8Array {
   return disk.allocateAligned?.(sizeBytes) ?? new Uint8Array(sizeBytes);
 }
 
+/** Resolves when a write that found the disk full should be repeated, and rejects if it should not. */
+export type WhenFull = (error: HostError) => Promise<void>;
+
 export class JournalFile {
   sizeBytes = FIRST_FILE_BYTES;
   /** Where the next round starts. */
@@ -31,12 +37,14 @@ export class JournalFile {
   eraseCount = 0;
   readonly #disk: Disk;
   readonly #file: File;
+  readonly #whenFull: WhenFull;
   #direct: DirectFile | null = null;
   /** Only zeros follow. */
   #usedBytes = BLOCK_BYTES;
 
-  private constructor(disk: Disk, path: string) {
+  private constructor(disk: Disk, path: string, whenFull: WhenFull) {
     this.#disk = disk;
+    this.#whenFull = whenFull;
     // It holds records, and an existing log directory may be open to other users.
     this.#file = disk.open(path, "secret");
   }
@@ -46,8 +54,9 @@ export class JournalFile {
     disk: Disk,
     path: string,
     salt: Uint8Array,
+    whenFull: WhenFull,
   ): Promise<JournalFile> {
-    const created = new JournalFile(disk, path);
+    const created = new JournalFile(disk, path, whenFull);
     try {
       const bytes = new Uint8Array(created.sizeBytes);
       bytes.set(encodeHeader(salt));
@@ -84,12 +93,14 @@ export class JournalFile {
     this.position += blocks.length;
     this.#usedBytes = Math.max(this.#usedBytes, this.position);
     this.sizeBytes = Math.max(this.sizeBytes, this.position);
-    return finalSync(() => this.#write(blocks, position));
+    return this.#untilWritten(() => this.#write(blocks, position));
   }
 
   /** Overwrites all rounds with zeros. @throws {HostError} Never of a transient kind. */
   async erase(goesOn: () => boolean): Promise<void> {
-    await finalSync(() => this.#zero(BLOCK_BYTES, this.#usedBytes, goesOn));
+    await this.#untilWritten(() =>
+      this.#zero(BLOCK_BYTES, this.#usedBytes, goesOn)
+    );
     this.#usedBytes = BLOCK_BYTES;
     this.holdsSinceMs = null;
     this.eraseCount++;
@@ -110,6 +121,21 @@ export class JournalFile {
     this.#file.close();
   }
 
+  #untilWritten(write: () => Promise<void>): Promise<void> {
+    return finalSync(async () => {
+      for (;;) {
+        try {
+          return await write();
+        } catch (error) {
+          if (!(error instanceof HostError) || error.kind !== "noSpace") {
+            throw error;
+          }
+          await this.#whenFull(error);
+        }
+      }
+    });
+  }
+
   async #zero(from: number, to: number, goesOn: () => boolean): Promise<void> {
     if (from >= to) return;
     const zeros = allocateBlocks(this.#disk, Math.min(ZERO_BYTES, to - from));
@@ -123,6 +149,6 @@ export class JournalFile {
     if (this.#file instanceof QueuedFile) {
       this.#file.writeBehind(bytes, position);
     } else this.#file.writeAt(bytes, position);
-    return finalSync(() => this.#file.sync());
+    return this.#file.sync();
   }
 }

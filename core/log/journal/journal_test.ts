@@ -168,12 +168,67 @@ Deno.test("a failed write of the journal is final", async () => {
     const log = scene.log(1);
     scene.sim.disk.failNthCall(
       1,
-      "noSpace",
+      "io",
       ({ action, path }) => action === "sync" && path === FILES[0],
     );
     await rejects(scene.append(0, "second"), /is offline/);
     ok(!log.isOnline);
   });
+});
+
+for (const hasDirectIo of [true, false]) {
+  Deno.test(`a sync of the journal that finds no space is not trusted, and its write is repeated (direct I/O: ${hasDirectIo})`, async () => {
+    const scene = new Scene({}, { hasDirectIo });
+    await scene.cutAfter(async () => {
+      scene.sim.disk.failNthCall(
+        1,
+        "noSpace",
+        ({ action, path }) => action === "sync" && path === FILES[0],
+      );
+      await scene.append(0, "second");
+    });
+    await scene.run(() => deepEqual(scene.values(), ["first", "second"]));
+  });
+
+  Deno.test(`where an overwrite needs space, a full disk rejects writes and then resumes (direct I/O: ${hasDirectIo})`, async () => {
+    const scene = new Scene({}, { hasDirectIo, isCopyOnWrite: true });
+    await scene.cutAfter(async () => {
+      const { disk } = scene.sim;
+      // Enough for the append to the segment, and not for a block of the journal.
+      disk.capacityBytes = disk.usedBytes + 1000;
+      const waiting = scene.append(0, "second");
+      await scene.wait(15_000);
+      equal(scene.log().durableEnd.offset, 1);
+      await scene.wait(45_000);
+      await rejects(scene.append(1, "rejected"), /is full|no space left/);
+      ok(scene.reports.every((line) => !/check the device/i.test(line)));
+      disk.capacityBytes = Infinity;
+      await waiting;
+      await scene.wait(3000);
+      await scene.append(1, "resumed");
+    });
+    await scene.run(() => {
+      deepEqual(scene.values(0), ["first", "second"]);
+      deepEqual(scene.values(1), ["first", "resumed"]);
+    });
+  });
+}
+
+Deno.test("a shutdown does not wait for a journal that has no space", async () => {
+  const scene = new Scene({}, { isCopyOnWrite: true });
+  await scene.cutAfter(async () => {
+    scene.sim.disk.capacityBytes = scene.sim.disk.usedBytes + 1000;
+    await scene.append(0, "second", true);
+    await scene.wait(2000);
+    scene.sim.disk.failRandomly(
+      1,
+      "noSpace",
+      ({ action, path }) => action === "write" && FILES.includes(path),
+    );
+    scene.sim.disk.capacityBytes = Infinity;
+    ok(await scene.dirs.close());
+  });
+  await scene.run(() => deepEqual(scene.values(), ["first", "second"]));
 });
 
 Deno.test("a sync that hangs stalls the directory until it ends", async () => {
@@ -367,7 +422,7 @@ Deno.test("a flush that lacks descriptors is retried", async () => {
     scene.log().roll();
     const durable = scene.append(0, "second");
     await scene.wait(500);
-    ok(scene.log().whenSynced() !== null);
+    equal(scene.log().durableEnd.offset, 1);
     scene.sim.disk.clearFaults();
     await durable;
   });

@@ -1,14 +1,11 @@
-// Tracks how the appends of one log become durable, and what an acknowledgement waits for.
-//
-// An append is either in a round of the journal, or left to a flush of the log. A replay can use
-// an entry only if all bytes before it survive too, so an acknowledgement waits for both: the
-// log's last round, and the flush of the last append that the journal lacks.
+// Gives one log's appends to the journal, and starts the writes that `DurableEnd` needs.
 //
 // A replay creates no file and truncates none. So the journal gets no append until a new
 // segment's name is durable, and not the first one after a truncation.
 
 import { NO_BYTES } from "../../platform/base/bytes.ts";
 import { ignore } from "../../platform/base/ignore.ts";
+import type { DurableEnd } from "../durable_end.ts";
 import type { LogFlusher } from "../log_flusher.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { DirectoryWriter } from "../writer/directory_writer.ts";
@@ -16,44 +13,41 @@ import type { Journal, JournaledLog, Round } from "./journal.ts";
 import { encodeLabel, type Entry, EntryKind } from "./journal_format.ts";
 import { DEFERRED_MS, type Durability, LARGE_BYTES } from "./journal_rules.ts";
 
-type Flusher = Pick<
-  LogFlusher,
-  "syncRecords" | "flushWithin" | "syncedEndOffset"
->;
+type Flusher = Pick<LogFlusher, "syncRecords" | "flushWithin">;
 
 interface DurabilityOptions {
+  readonly end: DurableEnd<Round>;
   readonly flusher: Flusher;
   readonly journal: Journal | null;
   readonly writer: DirectoryWriter | null;
-  readonly endOffset: number;
 }
 
 export class LogDurability implements JournaledLog {
-  /** The end of the last append that is awaited. Followers must sync what is before it. */
-  awaitedEndOffset = 0;
+  readonly #end: DurableEnd<Round>;
   readonly #flusher: Flusher;
   readonly #journal: Journal | null;
   readonly #writer: DirectoryWriter | null;
   /** `null` while a replay would not find the log's folder. */
   #label: Uint8Array | null = null;
-  #endOffset: number;
   /** The round of the last append that is in the journal. */
   #round: Round | null = null;
-  /** The end of the last append that is not in the journal. */
-  #flushEndOffset: number;
-  /** Those two, as of `awaitedEndOffset`. */
-  #awaitedRound: Round | null = null;
-  #awaitedFlushEndOffset = 0;
   #mustFlushNext = false;
+  /** The flush that acknowledgements wait for, and how far they know it to reach. */
   #flushing:
     | { readonly endOffset: number; readonly done: Promise<void> }
     | null = null;
 
-  constructor({ flusher, journal, writer, endOffset }: DurabilityOptions) {
+  constructor({ end, flusher, journal, writer }: DurabilityOptions) {
+    this.#end = end;
     this.#flusher = flusher;
     this.#journal = journal;
     this.#writer = writer;
-    this.#endOffset = this.#flushEndOffset = endOffset;
+  }
+
+  /** A round does not visit its logs, so each learns of it here. */
+  get end(): DurableEnd<Round> {
+    this.#end.roundsEnded(this.#journal?.lastDurable ?? 0);
+    return this.#end;
   }
 
   /** Whether the journal may hold the only durable copy of a record. */
@@ -77,20 +71,16 @@ export class LogDurability implements JournaledLog {
     const round = durability === "cached"
       ? null
       : this.#addToJournal(segment, batches);
-    this.#endOffset = endOffset;
     this.#mustFlushNext = false;
-    if (round !== null) this.#round = round;
-    else this.#flushEndOffset = endOffset;
-    if (durability === "awaited") this.awaitAll();
+    this.#round = round ?? this.#round;
+    this.end.appended(endOffset, round);
+    if (durability === "awaited") this.#end.awaitAll();
     else if (durability === "deferred" && round === null) {
       this.#flusher.flushWithin(DEFERRED_MS);
     }
   }
 
-  #addToJournal(
-    segment: Segment,
-    batches: Uint8Array,
-  ): Round | null {
+  #addToJournal(segment: Segment, batches: Uint8Array): Round | null {
     const journal = this.#journal, label = this.#label;
     if (journal === null || label === null) return null;
     if (batches.length >= LARGE_BYTES) return null;
@@ -110,40 +100,27 @@ export class LogDurability implements JournaledLog {
     this.#mustFlushNext = true;
   }
 
-  /** Only a flush makes the log durable up to this log end offset. */
-  needsFlushTo(endOffset: number): void {
-    this.#endOffset = this.#flushEndOffset = endOffset;
-  }
-
-  /** Makes `pending` cover all that is in the log now. */
-  awaitAll(): void {
-    this.awaitedEndOffset = this.#endOffset;
-    this.#awaitedRound = this.#round;
-    this.#awaitedFlushEndOffset = this.#flushEndOffset;
-  }
-
   /**
-   * Starts what makes the log durable up to `awaitedEndOffset`.
+   * Starts what makes the log durable up to its awaited offset.
    *
    * @returns `null` if it is durable.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   pending(): Promise<void> | null {
+    const { end } = this;
+    if (end.offset >= end.awaitedOffset) return null;
+    const { round, flushOffset } = end.needs();
     return both(
-      this.#awaitedRound && this.#journal!.whenDurable(this.#awaitedRound),
-      this.#awaitedFlushEndOffset > this.#flusher.syncedEndOffset
-        ? this.#flushAwaited()
-        : null,
+      round && this.#journal!.whenDurable(round),
+      flushOffset === null ? null : this.#flushTo(flushOffset),
     );
   }
 
-  #flushAwaited(): Promise<void> {
+  #flushTo(endOffset: number): Promise<void> {
     const running = this.#flushing;
-    if (running !== null && running.endOffset >= this.#awaitedFlushEndOffset) {
-      return running.done;
-    }
+    if (running !== null && running.endOffset >= endOffset) return running.done;
     const done = this.#flusher.syncRecords();
-    const flushing = this.#flushing = { endOffset: this.#endOffset, done };
+    const flushing = this.#flushing = { endOffset, done };
     const forget = (): void => {
       if (this.#flushing === flushing) this.#flushing = null;
     };
@@ -160,17 +137,11 @@ export class LogDurability implements JournaledLog {
   }
 
   /** @param active The segment with which the log ends now; `null` if no earlier record is left. */
-  truncated(endOffset: number, active: Segment | null): void {
+  truncated(active: Segment | null): void {
     this.#limit(
       EntryKind.TRUNCATED,
       active?.baseOffset ?? 0,
       active?.sizeBytes ?? 0,
-    );
-    this.needsFlushTo(endOffset);
-    this.awaitedEndOffset = Math.min(this.awaitedEndOffset, endOffset);
-    this.#awaitedFlushEndOffset = Math.min(
-      this.#awaitedFlushEndOffset,
-      endOffset,
     );
     this.#flushing = null;
     this.#mustFlushNext = true;

@@ -36,7 +36,7 @@ const SYNCS_AT_ONCE = 32;
 export interface Replay {
   readonly lastStop: LastStop;
   readonly journal: JournalState;
-  /** The logs whose segments lacked records of the journal. */
+  /** The logs whose segments get records from the journal. */
   readonly names: ReadonlySet<string>;
   /** Whether any log may lack records that were acknowledged with `acks=all`, although the replay is done. */
   readonly mayLackRecords: boolean;
@@ -121,7 +121,7 @@ function compare(
   let isTorn = false, isStranded = false;
   for (const each of compareJournal(disk, reader.ranges(), trustsJournal)) {
     const { need, range } = each;
-    if (need !== "present" && need !== "obsolete") names.add(range.name);
+    if (need === "missing" || need === "torn") names.add(range.name);
     isTorn ||= need === "torn";
     isStranded ||= need === "stranded";
     apply(each);

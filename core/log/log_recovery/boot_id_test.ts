@@ -160,6 +160,8 @@ Deno.test("record bytes are trusted only in the same boot and directory, with th
       sim.disk.writeFile(NOTE, bytes.subarray(0, bytes.length - 1));
     }],
     ["another boot", "kill", (sim) => sim.disk.bootId = "boot 77"],
+    ["another mount", "kill", (sim) => sim.disk.mountId = "mount 77"],
+    ["a kernel without mount ids", "kill", (sim) => sim.disk.mountId = null],
     ["a system that does not tell", "kill", (sim) => sim.disk.bootId = null],
   ];
   for (const [name, cause, change] of changes) {

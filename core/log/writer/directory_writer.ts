@@ -66,6 +66,8 @@ interface WriterOwner {
   isNearlyFull(): boolean;
   /** A call has found the disk full. */
   onFull(): void;
+  /** The error of a write to the journal that waits for space. */
+  blockedBy(): HostError | null;
   onStallChanged(): void;
   /** A call has failed after its caller moved on. */
   onFailure(error: HostError): void;
@@ -151,7 +153,7 @@ export class DirectoryWriter {
 
   /** The error of the call that is being retried, such as a full disk's. */
   get retried(): HostError | null {
-    return this.#retried;
+    return this.#retried ?? this.#owner?.blockedBy() ?? null;
   }
 
   /** @throws {HostError} If queued calls were dropped after a failure. */
@@ -427,17 +429,17 @@ export class DirectoryWriter {
     if (this.isIdle && !(owner !== null && this.#stalls.isSyncing)) return;
     this.#cancelTick ??= this.#clock.after(TICK_MS, this.#ticked);
     if (owner === null || this.#isStalled) return;
+    const advice = this.retried?.message ?? CHECK_DEVICE;
     if (this.#isSyncOverdue) {
       const waitMs = this.#stalls.syncWaitMs;
       const waiting = `an fsync has waited for ${waitMs} ms`;
-      return this.#stall(owner, waiting, waitMs, CHECK_DEVICE);
+      return this.#stall(owner, waiting, waitMs, advice);
     }
     if (this.isIdle) return;
     const oldest = this.#calls[0];
     const ageMs = this.#stalls.ageMs(oldest);
     if (ageMs > 0) this.#overdue = oldest;
     const nowMs = this.#clock.monotonicMs();
-    const advice = this.#retried?.message ?? CHECK_DEVICE;
     const waiting = `${describe(oldest)} has waited for ${ageMs} ms`;
     const verdict = this.#stalls.judge(oldest, owner.stallTimeoutMs());
     if (verdict === "stalled") {

@@ -4,7 +4,7 @@
  * - `truncated`: a replica truncated acknowledged records, and kept them in a file.
  * - `missing`: the leader's log lacks a segment or ends below a known high watermark, or the whole ISR lost its logs.
  * - `transaction`: a transaction was aborted because its outcome was lost.
- * - `offsets`: a group's committed offset is beyond the log end offset.
+ * - `offsets`: a group's committed offset was beyond the log end offset, and was moved back.
  * - `tiered`: tiered storage has records that are not part of the log.
  */
 export type DataLossKind =

@@ -92,7 +92,9 @@ export function endLoss(replica: LastReplica): Loss | null {
     recordCount: 0,
     message:
       `${name} starts again empty, and any records that only this broker had are lost: ` +
-      `${cause}, and the partition has no other replica`,
+      `${cause}, and the partition has no other replica. ${
+        acksAllClause(true)
+      }`,
   };
 }
 
@@ -104,7 +106,7 @@ export function gapLosses(log: PartitionLog): Loss[] {
       `${log.name} ${
         describeGap(log, gap)
       }, and no complete replica is available. ` +
-      "Consumers skip these offsets",
+      `Consumers skip these offsets. ${acksAllClause(true)}`,
   }));
 }
 

@@ -36,3 +36,9 @@ export function assessReplica(
     ? "tailUnknown"
     : "complete";
 }
+
+/** Whether nothing suggests that a log has lost more than a power cut may take: its unsynced tail. */
+export function lacksOnlyUnsynced(integrity: LogIntegrity): boolean {
+  return assessReplica(integrity) !== "damaged" && !integrity.isInDoubt &&
+    !integrity.isUnfinishedCopy && !integrity.hasLostSynced;
+}

@@ -7,7 +7,12 @@
 // as when a Kafka controller wrote it, every broker that registered after the state was
 // written counts as restarted.
 
-import type { BrokerImage, PartitionImage } from "./cluster_image.ts";
+import { mayHaveLostTails } from "./broker_start.ts";
+import type {
+  BrokerImage,
+  ClusterImage,
+  PartitionImage,
+} from "./cluster_image.ts";
 import type { PartitionState } from "./znode_layout.ts";
 
 /** For each ISR member, the latest broker epoch under which it is in sync. */
@@ -20,16 +25,32 @@ export function isrEpochsOf(
 
 /**
  * Whether a broker has re-registered since it was counted in sync. A partition with one
- * replica has no alternative, and stays as it is.
+ * replica has no alternative, and needs a new leader epoch only if its log may have lost its tail.
  */
 export function hasStaleBrokerEpoch(
   { replicas, isr, isrEpochs }: Pick<
     PartitionImage,
     "replicas" | "isr" | "isrEpochs"
   >,
-  { id, epoch }: Pick<BrokerImage, "id" | "epoch">,
+  broker: Pick<BrokerImage, "id" | "epoch" | "start">,
 ): boolean {
-  if (replicas.length < 2) return false;
-  const epochThen = isrEpochs?.[isr.indexOf(id)];
-  return epochThen !== undefined && epoch > epochThen;
+  const epochThen = isrEpochs?.[isr.indexOf(broker.id)];
+  if (epochThen === undefined) return false;
+  return replicas.length < 2
+    ? mayHaveLostTails(broker, epochThen)
+    : broker.epoch > epochThen;
+}
+
+/** This broker, for `hasStaleBrokerEpoch`. It waits for no leader epoch that the controller would not start. */
+export function ownBroker(
+  { image, brokerId: id, brokerEpoch: epoch }: {
+    readonly image: ClusterImage;
+    readonly brokerId: number;
+    readonly brokerEpoch: number;
+  },
+): Pick<BrokerImage, "id" | "epoch" | "start"> {
+  const own = image.brokers.get(id);
+  const controller = image.brokers.get(image.controllerId) ?? own;
+  const isActedOn = controller?.start?.tailsSince !== undefined;
+  return own?.epoch === epoch && isActedOn ? own : { id, epoch };
 }

@@ -1,6 +1,7 @@
 // Tracks whether a broker has lost data between its registrations (KIP-966).
 //
-//   /admin/kq_broker_start_ID   {"version":1,"intact_since":N,"disk_since":N,"started_ms":N}
+//   /admin/kq_broker_start_ID   {"version":1,"intact_since":N,"synced_since":N,"tails_since":N,
+//                                "disk_since":N,"started_ms":N}
 //
 // The znode is written in the same multi as the registration, so its mzxid is the
 // broker's latest epoch. A broker that starts compares that epoch with the one that its
@@ -29,17 +30,20 @@ const FIRST_EPOCH = 1;
 export interface StorageReport {
   /**
    * - `intact`: a clean shutdown, or only the process ended.
-   * - `unclean`: writes that were not synced may be lost.
+   * - `synced`: only writes that did not wait for the disk may be lost, as after a power cut.
+   * - `unclean`: any write may be lost.
    * - `empty`: there are no logs at all.
    */
-  readonly kind: "intact" | "unclean" | "empty";
+  readonly kind: "intact" | "synced" | "unclean" | "empty";
   /** The broker epoch that the directories were last used under; -1 if unknown. */
   readonly lastEpoch: number;
   /** When the process that had `lastEpoch` started, if that is known. */
   readonly lastStartedMs?: number;
+  /** Whether the only replica of some partition may have lost its tail, whatever `kind` is. */
+  readonly hasShortLog?: boolean;
 }
 
-type StartEpochs = Pick<BrokerStart, "intactSince" | "diskSince">;
+type StartEpochs = Required<Omit<BrokerStart, "minIsr">>;
 
 type StoredStart = Awaited<ReturnType<ZnodeClient["get"]>>;
 
@@ -52,18 +56,21 @@ interface PreviousStart extends StartEpochs {
 
 /** Decides what the next registration reports. `previous` is `null` after an upgrade. */
 function decideStart(
-  { kind, lastEpoch, lastStartedMs }: StorageReport,
+  { kind, lastEpoch, lastStartedMs, hasShortLog }: StorageReport,
   previous: PreviousStart | null,
 ): StartEpochs {
-  if (kind === "empty") {
-    return { intactSince: THIS_EPOCH, diskSince: THIS_EPOCH };
-  }
-  const { intactSince = FIRST_EPOCH, diskSince = FIRST_EPOCH } = previous ?? {};
   const isOwn = previous === null ||
     previous.epoch === lastEpoch &&
       (lastStartedMs === undefined || previous.startedMs === lastStartedMs);
   const isIntact = kind === "intact" && isOwn;
-  return { intactSince: isIntact ? intactSince : THIS_EPOCH, diskSince };
+  const since = (name: keyof StartEpochs, holds: boolean): number =>
+    holds ? previous?.[name] ?? FIRST_EPOCH : THIS_EPOCH;
+  return {
+    intactSince: since("intactSince", isIntact),
+    syncedSince: since("syncedSince", isIntact || kind === "synced"),
+    tailsSince: since("tailsSince", isIntact && !hasShortLog),
+    diskSince: since("diskSince", kind !== "empty"),
+  };
 }
 
 /**
@@ -82,6 +89,8 @@ export async function prepareStart(
   const data = encodeJson({
     version: 1,
     intact_since: epochs.intactSince,
+    synced_since: epochs.syncedSince,
+    tails_since: epochs.tailsSince,
     disk_since: epochs.diskSince,
     started_ms: startedMs,
   });
@@ -124,6 +133,8 @@ function parsePrevious(
     epoch,
     startedMs: json.started_ms,
     intactSince: epochIn(json.intact_since),
+    syncedSince: epochIn(json.synced_since ?? json.intact_since),
+    tailsSince: epochIn(json.tails_since ?? json.intact_since),
     diskSince: epochIn(json.disk_since),
   };
 }
@@ -137,6 +148,18 @@ type Registered = Pick<BrokerImage, "epoch" | "start">;
 export function isIntactSince(broker: Registered, epoch: number): boolean {
   return broker.start === undefined ||
     epoch >= resolve(broker.start.intactSince, broker);
+}
+
+/** As `isIntactSince`, for the writes that waited for the disk. A snapshot of a running broker passes too. */
+export function isSyncedSince(broker: Registered, epoch: number): boolean {
+  return broker.start !== undefined &&
+    epoch >= resolve(broker.start.syncedSince, broker);
+}
+
+/** Whether a partition that has its only replica on a broker may have lost its tail since an earlier broker epoch. */
+export function mayHaveLostTails(broker: Registered, epoch: number): boolean {
+  const since = broker.start?.tailsSince;
+  return since !== undefined && epoch < resolve(since, broker);
 }
 
 /**

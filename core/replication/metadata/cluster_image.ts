@@ -58,6 +58,10 @@ export interface BrokerDirectories {
 export interface BrokerStart {
   /** It has lost no write since this broker epoch. */
   readonly intactSince: number;
+  /** It has lost no write that waited for the disk since this broker epoch. */
+  readonly syncedSince: number;
+  /** Its logs of partitions with one replica have kept their tails since this broker epoch; missing before kq 3.0. */
+  readonly tailsSince?: number;
   /** The broker epoch of its last start on an empty disk. */
   readonly diskSince: number;
   /** `min.insync.replicas` of its configuration file; `null` if it is not set. */

@@ -18,6 +18,8 @@ export interface ReplicaLog {
   readonly isDamaged?: boolean;
   /** From where on it may lack records; -1 or omitted if nothing suggests that. */
   readonly doubtOffset?: number;
+  /** Whether its writes with `acks=all` wait for the disk, and nothing suggests that it has lost one. */
+  readonly isSynced?: boolean;
   /** The most recent leader epochs that have records in the log, in ascending order. */
   readonly epochs: readonly {
     readonly epoch: number;

@@ -155,6 +155,8 @@ export function encodeBroker(
     ...(start && {
       kq_start: {
         intact_since: start.intactSince,
+        synced_since: start.syncedSince,
+        tails_since: start.tailsSince,
         disk_since: start.diskSince,
         // An older controller reads only the lower bound.
         min_isr: start.minIsr ?? 1,
@@ -209,9 +211,18 @@ function parseDirectories(json: unknown): BrokerDirectories {
 }
 
 function parseStart(json: unknown): BrokerStart {
-  const { intact_since, disk_since, min_isr, min_isr_unset } = objectOf(json);
+  const {
+    intact_since,
+    synced_since = intact_since,
+    tails_since,
+    disk_since,
+    min_isr,
+    min_isr_unset,
+  } = objectOf(json);
   return {
     intactSince: Number(intact_since),
+    syncedSince: Number(synced_since),
+    ...(typeof tails_since === "number" && { tailsSince: tails_since }),
     diskSince: Number(disk_since),
     minIsr: min_isr_unset === undefined ? Number(min_isr) : null,
   };

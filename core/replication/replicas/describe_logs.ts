@@ -1,5 +1,6 @@
 // Reports the state of replicas' logs to the controller, which compares them.
 
+import { durabilityOf } from "../../log/journal/journal_rules.ts";
 import type { LogQuery } from "../controller/election/unclean_recovery.ts";
 import type { ReplicaLog } from "../metadata/replica_logs.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
@@ -10,7 +11,7 @@ import {
 } from "../../platform/wire/kafka/messages/describe_replica_logs.ts";
 import type { Partitions } from "./partitions.ts";
 import type { PeerBrokers } from "./peer_brokers.ts";
-import { assessReplica } from "../integrity/verdict.ts";
+import { assessReplica, lacksOnlyUnsynced } from "../integrity/verdict.ts";
 
 const DESCRIBE_REPLICA_LOGS = exchange(
   describeReplicaLogsRequest,
@@ -38,6 +39,8 @@ export function describeLocalLog(
     doubtOffset: log.integrity.isStartUnknown
       ? 0
       : log.integrity.doubt?.offset ?? -1,
+    isSynced: durabilityOf(topic, log.config, false) === "awaited" &&
+      lacksOnlyUnsynced(log.integrity),
     epochs: log.leaderEpochs.entries
       .filter(({ startOffset }) => startOffset < logEndOffset)
       .slice(-EPOCH_COUNT_MAX),

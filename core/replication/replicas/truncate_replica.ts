@@ -12,7 +12,10 @@ import { eventFacts } from "../../platform/logging/events.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { keepTail } from "../../log/log_recovery/keep_tail.ts";
-import type { DataLosses } from "../../platform/metrics/data_loss.ts";
+import {
+  acksAllClause,
+  type DataLosses,
+} from "../../platform/metrics/data_loss.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { isInternalTopic } from "../metadata/topic_name.ts";
 import type { Partition } from "./partition.ts";
@@ -122,6 +125,10 @@ export class ReplicaTruncator {
     const knownEnd = Math.min(partition.acks.endOffset, logEndOffset);
     const { coversEarlierRuns } = partition.acks;
     const acknowledgedEnd = isEpochReused ? logEndOffset : knownEnd;
+    // Any other leader has all that was committed.
+    const mayHaveAcksAll = isEpochReused === true ||
+      log.leaderEpochs.epochOf(offset) <
+        (partition.leadership.recoveryEpoch ?? -1);
     const summary =
       `Truncated ${log.name} from offset ${logEndOffset} to ${offset}: ${reason}`;
     const path = this.mustKeep(partition, log, truncation)
@@ -156,7 +163,9 @@ export class ReplicaTruncator {
     }offsets ${offset} to ${acknowledgedEnd - 1} ${
       acknowledgedEnd > knownEnd ? "may have been" : "were"
     } acknowledged`;
-    const message = `${summary}; ${acknowledged}. ${kept}`;
+    const message = `${summary}; ${acknowledged}. ${
+      acksAllClause(mayHaveAcksAll)
+    }. ${kept}`;
     this.#logger(message, {
       ...event(`${acknowledged}; ${COPY_IS_KEPT}`),
       ...ERROR,

@@ -13,6 +13,9 @@ import { caseStride } from "../thoroughness.ts";
 /** Every nth call is tried. The stride is prime, so that it does not align with a period of the workload. */
 const STRIDE = caseStride(11);
 
+/** How long the fault `full` lasts. */
+const FULL_MS = 300;
+
 /** A workload, and the checks on what must survive any disk failure. */
 export interface SweepWorkload {
   readonly name: string;
@@ -57,12 +60,16 @@ export const ENDINGS = [
 ] as const;
 type Ending = typeof ENDINGS[number];
 
-/** How a call fails (a write fails halfway); then the process is killed, or the power fails as well. */
+/**
+ * How a call fails (a write fails halfway); then the process is killed, or unsynced data is lost as
+ * well. `full`: from that call on, a disk that needs space to overwrite has none for a moment.
+ */
 export const FAULTS = [
   { kind: "io", ending: "kill" },
   { kind: "io", ending: "power" },
   { kind: "noSpace", ending: "kill" },
   { kind: "noSpace", ending: "power" },
+  { kind: "full", ending: "remount" },
 ] as const;
 type Fault = typeof FAULTS[number];
 
@@ -137,9 +144,10 @@ export async function sweepFaults(
   ) {
     const sim = machine(workload, callNumber);
     const life = workload.begin(sim);
-    sim.disk.failNthCall(callNumber, kind);
+    const wasReached = failAt(sim, callNumber, kind);
     await liveUntilEnd(sim, () => life.live(), callNumber);
-    if (!sim.disk.isFaultSpent) return count;
+    if (!wasReached()) return count;
+    sim.disk.capacityBytes = Infinity;
     count++;
     counts.add(workload.name, life.step);
     sim.disk.clearFaults();
@@ -206,6 +214,7 @@ function machine(workload: SweepWorkload, seed: number): SimHost {
   return simHost(seed, {
     disk: {
       syncDelayMs: [0, 5],
+      isCopyOnWrite: true,
       directories: ["/data", "/tmp", ...workload.directories ?? []],
     },
   });
@@ -213,6 +222,26 @@ function machine(workload: SweepWorkload, seed: number): SimHost {
 
 function seedOf(callNumber: number, ending: Ending): number {
   return ending === "torn otherwise" ? 1_000_003 * callNumber : callNumber;
+}
+
+/** @returns Whether the call has been made. */
+function failAt(
+  { disk, loop }: SimHost,
+  callNumber: number,
+  kind: Fault["kind"],
+): () => boolean {
+  if (kind !== "full") {
+    disk.failNthCall(callNumber, kind);
+    return () => disk.isFaultSpent;
+  }
+  let left = callNumber;
+  disk.failNthCall(1, "noSpace", () => {
+    if (--left !== 0) return false;
+    disk.capacityBytes = disk.usedBytes;
+    loop.schedule(FULL_MS, () => disk.capacityBytes = Infinity);
+    return false;
+  });
+  return () => left <= 0;
 }
 
 function crashAt(sim: SimHost, callNumber: number, ending: Ending): void {

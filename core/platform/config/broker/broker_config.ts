@@ -150,7 +150,7 @@ export const brokerRowsUsed = {
     min: 0,
     importance: "medium",
     doc:
-      "When no replica of a partition is known to be complete (after a power cut, for example), how long the controller waits for offline replicas before it elects the best log among the live ones. Specific to kq.",
+      "When no replica of a partition is known to be complete (after a power cut that only one replica returns from, for example), how long the controller waits for offline replicas before it elects the best log among the live ones. Specific to kq.",
   },
   "controlled.shutdown.enable": {
     type: "boolean",

@@ -3,9 +3,10 @@
 //
 // Source: open(2), O_DIRECT and O_DSYNC.
 
+import { hostError } from "../deno/error.ts";
 import { type DirectFile, HostError } from "../host.ts";
 import { usesFastPath } from "./fast_paths.ts";
-import { linux, openDescriptor } from "./libc.ts";
+import { lastError, linux, openDescriptor } from "./libc.ts";
 
 const ALIGNMENT_BYTES = 4096;
 
@@ -19,21 +20,20 @@ export function openDirect(path: string): DirectFile | null {
   return {
     async write(source, position) {
       for (let at = 0; at < source.length;) {
-        const count = isOpen
-          ? await system.pwriteOffLoop(
-            descriptor,
-            source.subarray(at) as Uint8Array<ArrayBuffer>,
-            BigInt(source.length - at),
-            BigInt(position + at),
-          )
-          : -1;
-        // The other thread has the errno.
-        if (count <= 0) {
-          throw new HostError(
-            "io",
-            `Cannot write "${path}": the file system has rejected a synced write; see the kernel's log`,
-          );
+        const rest = source.subarray(at) as Uint8Array<ArrayBuffer>;
+        const call = [
+          descriptor,
+          rest,
+          BigInt(rest.length),
+          BigInt(position + at),
+        ] as const;
+        let count = isOpen ? await system.pwriteOffLoop(...call) : -1;
+        if (count <= 0 && !isOpen) {
+          throw new HostError("closed", `Cannot write "${path}": it is closed`);
         }
+        // The other thread has the errno. The same write sends all its bytes to the device again.
+        if (count <= 0) count = system.pwrite(...call);
+        if (count <= 0) throw hostError(`write "${path}"`, lastError());
         at += count;
       }
     },

@@ -1,7 +1,11 @@
 // Decides when to stop waiting for replicas, and whom to elect, after the logs of an
 // offline partition were requested. Pure.
 
-import { hasNewDiskSince, UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
+import {
+  hasNewDiskSince,
+  isSyncedSince,
+  UNKNOWN_EPOCH,
+} from "../../metadata/broker_start.ts";
 import type {
   ClusterImage,
   PartitionImage,
@@ -14,6 +18,8 @@ import { newReplicasOf } from "../../metadata/reassigning_replicas.ts";
 interface RecoveryInput {
   /** The logs reported so far by live replicas. */
   readonly logs: readonly ReplicaLog[];
+  /** Whether a live replica is still expected to report its log. */
+  readonly expectsReport?: boolean;
   /** Whether the time to wait for the other replicas is over. */
   readonly isTimedOut: boolean;
   /** Whether a replica may lead while all of the last ISR and ELR are offline. */
@@ -25,6 +31,8 @@ export interface Recovery {
   readonly elected: ReplicaLog;
   /** Replicas whose logs were not compared. */
   readonly missing: readonly number[];
+  /** Whether the elected log has every record that was acknowledged with `acks=all`, whatever `missing` hold. */
+  readonly hasAllSynced: boolean;
   /**
    * The members of the last ISR and ELR that may have lost their disks, if no other log can stand in for them.
    * Their high watermarks are gone too, so the logs cannot show the loss.
@@ -52,8 +60,9 @@ export function missingReplicas(
 /** Returns `null` to keep waiting. */
 export function decideRecovery(
   partition: PartitionImage,
-  { logs, isTimedOut, isUncleanAllowed, brokers }: RecoveryInput,
+  input: RecoveryInput,
 ): Recovery | null {
+  const { logs, expectsReport, isTimedOut, isUncleanAllowed, brokers } = input;
   if (logs.length === 0) return null;
   const members = lastKnownMembers(partition);
   const missing = missingReplicas(partition, logs);
@@ -64,6 +73,16 @@ export function decideRecovery(
   const reported = members.filter(({ id }) =>
     logs.some(({ brokerId }) => brokerId === id)
   );
+  const synced = members.filter(({ id, epoch }) =>
+    logs.some((log) => log.brokerId === id && log.isSynced) &&
+    isSyncedSince(brokers.get(id)!, epoch)
+  );
+  // One member is not enough: a snapshot of a running broker looks like a power cut.
+  const hasAllSynced = elected.isSynced === true && synced.length >= 2 &&
+    2 * synced.length > members.length;
+  if (hasAllSynced && !expectsReport) {
+    return { elected, missing, hasAllSynced, wiped: [] };
+  }
   // An offline member has the records that a damaged log lacks.
   const awaitsMember = elected.isDamaged && reported.length < members.length;
   if (awaitsMember && !isUncleanAllowed) return null;
@@ -91,6 +110,7 @@ export function decideRecovery(
   return {
     elected,
     missing,
+    hasAllSynced,
     wiped: isLoss ? emptied.map(({ id }) => id) : [],
   };
 }

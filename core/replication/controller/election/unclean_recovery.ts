@@ -1,6 +1,7 @@
 // Elects leaders for offline partitions that have no replica known to be complete. It
 // requests the state of each live replica's log, waits a bounded time for the offline
-// replicas, and elects the best log.
+// replicas, and elects the best log. It does not wait if most of the last ISR is back with
+// all that was synced, as after a power cut.
 //
 // A report counts only for the leader epoch in which the partition has no leader, so
 // the log cannot change between the report and the election.
@@ -24,7 +25,10 @@ import {
   lastEpochOf,
   type ReplicaLog,
 } from "../../metadata/replica_logs.ts";
-import type { DataLoss } from "../../../platform/metrics/data_loss.ts";
+import {
+  acksAllClause,
+  type DataLoss,
+} from "../../../platform/metrics/data_loss.ts";
 import type { PartitionChange } from "./decide_changes.ts";
 import {
   decideRecovery,
@@ -226,10 +230,11 @@ export class UncleanRecovery {
     const waitedMs = clock.monotonicMs() - attempt.startedMs;
     // Even with a timeout of 0, live replicas get time to respond.
     const isComplete = logs.length === live.length;
+    const expectsReport = !isComplete && waitedMs < UNCLEAN_WAIT_MS;
     const recovery = decideRecovery(partition, {
       logs,
-      isTimedOut: waitedMs >= waitMs &&
-        (isComplete || waitedMs >= UNCLEAN_WAIT_MS),
+      expectsReport,
+      isTimedOut: waitedMs >= waitMs && !expectsReport,
       isUncleanAllowed,
       brokers: image.brokers,
     });
@@ -252,13 +257,14 @@ export class UncleanRecovery {
     { brokers }: ClusterImage,
     topic: string,
     partition: PartitionImage,
-    { elected, missing, wiped }: Recovery,
+    { elected, missing, hasAllSynced, wiped }: Recovery,
     logs: readonly ReplicaLog[],
   ): RecoveryChange {
     const { clock, onLoss, logger } = this.#options;
     const { index, partitionEpoch } = partition;
     const recordCount = knownLossCount(elected, logs);
-    const isUnclean = missing.length > 0 || recordCount > 0;
+    const unknown = hasAllSynced ? [] : missing;
+    const isUnclean = unknown.length > 0 || recordCount > 0;
     const mayLoseRecords = isUnclean || wiped.length > 0 || elected.isDamaged;
     const state = withChanges(partition, {
       ...recoveredState(partition, elected.brokerId, { isUnclean }),
@@ -273,11 +279,17 @@ export class UncleanRecovery {
       const cause = wiped.length === 0
         ? ""
         : `${brokerList(wiped)} of the last ISR started with an empty log, so `;
+      const isLoss = isUnclean || wiped.length > 0;
+      const outcome = isLoss
+        ? `${describeLoss(elected, logs, [...wiped, ...unknown])}. ${
+          acksAllClause(!hasAllSynced)
+        }`
+        : missing.length > 0
+        ? "it has every record that was acknowledged with acks=all"
+        : describeLoss(elected, logs, []);
       const message =
-        `Elected broker ${elected.brokerId} as leader of ${topic}-${index} by comparing logs (${compared}): ${cause}${
-          describeLoss(elected, logs, [...wiped, ...missing])
-        }`;
-      logger(message, isUnclean || wiped.length > 0 ? ERROR : WARN);
+        `Elected broker ${elected.brokerId} as leader of ${topic}-${index} by comparing logs (${compared}): ${cause}${outcome}`;
+      logger(message, isLoss ? ERROR : WARN);
       if (recordCount === 0 && wiped.length === 0) return;
       const facts = { recordCount, timeMs: clock.wallMs(), message };
       onLoss({ topic, partition: index, kind: "missing", ...facts });

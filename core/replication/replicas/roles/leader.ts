@@ -6,6 +6,7 @@
 // only what is written, so their progress is measured against that.
 
 import { ignore } from "../../../platform/base/ignore.ts";
+import { durabilityOf } from "../../../log/journal/journal_rules.ts";
 import { type AppendResult, nothingAppended } from "../../../log/log_parts.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import type { InspectedAppend } from "../../../log/prepare_append.ts";
@@ -71,8 +72,6 @@ export class Leader<P extends LedPartition> {
   /** These two follow from the partition's leadership, and every append needs them. */
   #leaderEpoch = -1;
   #hasFollowers = false;
-  /** This broker's log end offset, as far as it counts for the high watermark. */
-  #safeEnd = 0;
   /** Set when the role ends. Writes may still complete after that. */
   #hasResigned = false;
 
@@ -108,9 +107,7 @@ export class Leader<P extends LedPartition> {
   /** The log's existing records count once they are as durable as new appends. */
   settle(): void {
     const endOffset = this.log.logEndOffset;
-    const durable = this.log.settle();
-    this.#safeEnd = durable === null ? endOffset : this.log.recoveryPoint;
-    durable?.then(() => this.#onDurable(endOffset, "all"), () => {});
+    this.log.settle()?.then(() => this.#onDurable(endOffset, "none"), ignore);
   }
 
   /** Applies the partition's leadership, which is of the current leader epoch. */
@@ -230,9 +227,16 @@ export class Leader<P extends LedPartition> {
       if (written === null) this.#wakeFollowers();
       else written.then(this.#wakeFollowers, ignore);
     }
+    const { log } = this;
+    const isAwaited = acks === "all" &&
+      (result.sizeBytes > 0 || result.isDuplicate) &&
+      durabilityOf(log.topic, log.config, false) === "awaited";
+    const awaitedIn = isAwaited ? log.durableEnd.truncationCount : -1;
     let durable: Promise<void> | null = null;
-    if (result.durable === null) this.#onDurable(endOffset, acks);
-    else durable = this.#whenDurable(result.durable, endOffset, acks);
+    if (result.durable === null) this.#onDurable(endOffset, acks, awaitedIn);
+    else {
+      durable = this.#whenDurable(result.durable, endOffset, acks, awaitedIn);
+    }
     return {
       baseOffset: result.baseOffset,
       endOffset,
@@ -250,11 +254,12 @@ export class Leader<P extends LedPartition> {
     durable: Promise<void>,
     endOffset: number,
     acks: Acks,
+    awaitedIn: number,
   ): Promise<void> {
     const leaderEpoch = this.#leaderEpoch;
     return this.#partition.disk.unlessStalled(durable, (hasFailed) => {
       const isLeading = !this.#hasResigned;
-      this.#onDurable(endOffset, hasFailed ? "none" : acks);
+      this.#onDurable(endOffset, hasFailed ? "none" : acks, awaitedIn);
       // As a follower, this broker may have truncated the records by now.
       return isLeading || leaderEpoch === this.#partition.leadership.leaderEpoch
         ? null
@@ -262,28 +267,32 @@ export class Leader<P extends LedPartition> {
     });
   }
 
-  /** Called when the records before an offset are as durable here as the topic requires. */
-  #onDurable(offset: number, acks: Acks): void {
+  /**
+   * Called when the records before an offset are as durable here as the topic requires.
+   *
+   * @param awaitedIn For a write that waited for the disk, the log's `truncationCount` when it was appended.
+   */
+  #onDurable(offset: number, acks: Acks, awaitedIn = -1): void {
+    const { log } = this;
+    const { durableEnd } = log;
+    assert(
+      awaitedIn !== durableEnd.truncationCount || offset <= durableEnd.offset ||
+        !log.isOpen,
+      "No acks=all response passes the durable end offset",
+    );
     if (this.#hasResigned) return;
-    const endOffset = Math.min(offset, this.log.writtenEndOffset);
+    const endOffset = Math.min(offset, log.writtenEndOffset);
     if (acks === "leader") this.#partition.acks.acknowledged(endOffset);
-    // A write with acks=1 must not make an earlier one visible that a power cut could still take.
-    const earlier = acks === "all" ? null : this.log.whenSynced();
-    if (earlier === null) this.#onSafe(endOffset);
-    else earlier.then(() => this.#onSafe(endOffset), ignore);
-  }
-
-  #onSafe(endOffset: number): void {
-    if (this.#hasResigned) return;
-    if (endOffset > this.#safeEnd) this.#safeEnd = endOffset;
     this.#advanceHighWatermark();
+    // A write with acks=1 becomes visible only after the earlier ones that wait for the disk.
+    if (log.safeEndOffset >= endOffset || !log.isOpen) return;
+    log.whenDurable()?.then(() => this.#onDurable(endOffset, "none"), ignore);
   }
 
   /** Advances the high watermark as far as all replicas that count have the log. */
   #advanceHighWatermark(): void {
     const { log } = this;
-    // After a truncation, the log is shorter for a moment before this role ends.
-    const safeEnd = Math.min(this.#safeEnd, log.logEndOffset);
+    const safeEnd = log.safeEndOffset;
     if (safeEnd <= log.highWatermark) return;
     const offset = this.#hasFollowers
       ? this.#state.highWatermark(this.#facts(safeEnd))

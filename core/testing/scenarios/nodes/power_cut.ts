@@ -1,4 +1,5 @@
-// All nodes lose power just after a roll. Two topics have `write.caching`. What must hold:
+// All nodes lose their unsynced writes just after a roll: the first one to a disk that is mounted
+// again, the others to a power cut. Two topics have `write.caching`. What must hold:
 //
 //   records   what was flushed survives, and all that a topic with default settings has acknowledged;
 //             the replicas agree, and a log that is whole on one disk stays whole
@@ -99,7 +100,7 @@ async function runPowerCut(run: ScenarioRun): Promise<void> {
       const [logs, before] = [logsOf(id), world.snapshot(id)];
       world.nodes.delete(id);
       machine.crash(
-        "power",
+        id === 1 ? "remount" : "power",
         random.pick(["random", "random", "kept", "lost"] as const),
       );
       machine.restart();

@@ -39,6 +39,8 @@ export const describeReplicaLogsResponse = message({
         isDamaged: { type: "bool", tag: 0, default: false },
         /** From where on the log may lack records; -1 if nothing suggests that. */
         doubtOffset: { type: "int64", tag: 1, default: -1 },
+        /** Whether its writes with acks=all wait for the disk, and nothing suggests that it has lost one. */
+        isSynced: { type: "bool", tag: 2, default: false },
       },
     },
   },

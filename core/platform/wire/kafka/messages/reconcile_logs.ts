@@ -28,6 +28,8 @@ export const reconcileLogsRequest = message({
         endOffset: "int64",
         /** How long ago that was. Offsets committed since then are valid. */
         ageMs: "int64",
+        /** The leader epoch that began there. An offset beyond the end that names an earlier one is never valid. */
+        leaderEpoch: { type: "int32", tag: 0, default: -1 },
       },
     },
   },
@@ -46,6 +48,7 @@ export const reconcileLogsResponse = message({
     offsetsPartitions: { array: "int32" },
     /** For each transaction of the request: 0 not found, 1 committed, 2 aborted, 3 in doubt. */
     outcomes: { array: "int8" },
+    /** The committed offsets that were moved back to their log's end. */
     offsetsBeyondEnd: {
       array: {
         /** An index into the request's `logEnds`. */

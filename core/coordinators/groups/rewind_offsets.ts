@@ -1,0 +1,75 @@
+// Moves committed offsets out of a log's lost tail. New records take those offsets, so a group
+// would skip them.
+
+import type { JobTurn } from "../../platform/host/turns.ts";
+import { appendInParts } from "./append_in_parts.ts";
+import type { CoordinatorRecord } from "./coordinator_record.ts";
+import type { GroupShard } from "./group_content.ts";
+import type { CommittedOffset } from "./group_offsets.ts";
+import { ZERO_UUID } from "./offset_record.ts";
+
+/** Where a log ended after its recovery. */
+export interface RecoveredEnd {
+  readonly endOffset: number;
+  /** When it got its leader, in milliseconds since 1970. */
+  readonly sinceMs: number;
+  /** The leader epoch that began there; -1 if it is unknown. */
+  readonly leaderEpoch: number;
+}
+
+interface Rewound<End> {
+  readonly end: End;
+  readonly groupId: string;
+  /** What the group had committed. */
+  readonly offset: number;
+}
+
+/** A consumer that has outlived the recovery may commit its old position once more. */
+function isInLostTail(
+  { offset, leaderEpoch, commitTimestampMs }: CommittedOffset,
+  end: RecoveredEnd,
+): boolean {
+  return offset > end.endOffset &&
+    (commitTimestampMs < end.sinceMs ||
+      leaderEpoch >= 0 && leaderEpoch < end.leaderEpoch);
+}
+
+/** Resolves when the new offsets are durable. @throws {KafkaError} As `Shard.run`. */
+export async function rewindOffsets<End extends RecoveredEnd>(
+  shard: GroupShard,
+  endOf: (topic: string, partition: number) => End | undefined,
+  turn: JobTurn,
+): Promise<Rewound<End>[]> {
+  shard.assertActive();
+  const { offsets } = shard.state;
+  const rewound: Rewound<End>[] = [];
+  for (const groupId of offsets.groupIds()) {
+    const records: CoordinatorRecord[] = [];
+    for (const [topic, partitions] of offsets.of(groupId)) {
+      for (const [partition, committed] of partitions) {
+        const end = endOf(topic, partition);
+        if (end === undefined || !isInLostTail(committed, end)) continue;
+        const offset = Math.min(
+          Number(committed.offset),
+          Number.MAX_SAFE_INTEGER,
+        );
+        rewound.push({ end, groupId, offset });
+        records.push({
+          kind: "offsetCommit",
+          key: { group: groupId, topic, partition },
+          value: {
+            offset: end.endOffset,
+            leaderEpoch: -1,
+            metadata: committed.metadata,
+            commitTimestamp: committed.commitTimestampMs,
+            expireTimestamp: committed.expireTimestampMs,
+            topicId: ZERO_UUID,
+          },
+        });
+      }
+    }
+    appendInParts(shard, records);
+    if (turn.isOver()) await turn.next();
+  }
+  return await shard.run(() => ({ records: [], response: rewound }));
+}
