@@ -5,6 +5,7 @@
 //   <what Disk.bootId says: boot, device and inode; empty if unknown> LF
 //   <broker id> <broker epoch> LF
 //   <when the broker started, in milliseconds since 1970> LF
+//   <what Disk.mountId says; empty if unknown> LF
 //
 // Why this is safe: the reader holds the directory lock, so the process that wrote the
 // file has ended. It is the same directory under the same running kernel, so it is not
@@ -37,11 +38,12 @@ export function noteRegistration(
   },
 ): void {
   const life = disk.bootId(directory) ?? "";
+  const mount = disk.mountId(directory) ?? "";
   try {
     writeFileUnsynced(
       disk,
       `${directory}/${NAME}`,
-      encodeUtf8(`0\n${life}\n${brokerId} ${epoch}\n${startedMs}\n`),
+      encodeUtf8(`0\n${life}\n${brokerId} ${epoch}\n${startedMs}\n${mount}\n`),
     );
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
@@ -74,6 +76,19 @@ export function endedRegistration(
   const match = /^(\d+) (\d+)$/.exec(registration ?? "");
   return match !== null && Number(match[1]) === brokerId
     ? Number(match[2])
+    : null;
+}
+
+/** As `endedRegistration`, if the file system has stayed mounted too, so that all writes of that run are kept. */
+export function killedRegistration(
+  disk: Disk,
+  directory: string,
+  brokerId: number,
+): number | null {
+  const found = readWhole(disk, `${directory}/${NAME}`);
+  const mount = found && decodeUtf8Lossy(found).split("\n")[4];
+  return mount === disk.mountId(directory)
+    ? endedRegistration(disk, directory, brokerId)
     : null;
 }
 

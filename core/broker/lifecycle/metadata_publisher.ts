@@ -400,6 +400,7 @@ export class MetadataPublisher {
       isr: image.isr,
       isRecovering: image.isRecovering,
       recoveryEpoch: image.recoveryEpoch,
+      lossEpoch: image.lossEpoch,
       undeleteEpoch: image.undeleteEpoch,
       elrElectionEpoch: image.elrElectionEpoch,
     };

@@ -43,7 +43,7 @@ import {
   type TopicImage,
 } from "../../replication/metadata/cluster_image.ts";
 import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";
-import { endedRegistration, startTimeOf } from "./last_registration.ts";
+import { killedRegistration, startTimeOf } from "./last_registration.ts";
 
 const LOGGED_TOPICS_MAX = 20;
 
@@ -195,7 +195,7 @@ export class ReplicaVerdicts {
     const { host: { disk }, logDirs: { directories }, cluster } = this.#options;
     const [{ path, state }] = directories;
     const killedIn = state.isOnline
-      ? endedRegistration(disk, path, cluster.brokerId)
+      ? killedRegistration(disk, path, cluster.brokerId)
       : null;
     const [lastEpoch, ...others] = directories.map((directory) => {
       if (!directory.state.isOnline) return null;
@@ -235,12 +235,15 @@ export class ReplicaVerdicts {
       isOldSnapshot: this.#isOldSnapshot,
       replayed: directories.find(({ path }) => path === log?.directoryPath)
         ?.replayed,
-      // An operator may have moved the log's folder away from its journal.
-      stranded: directories.flatMap(({ path, replayed }) =>
-        replayed.mayLackRecords || path !== log?.directoryPath
-          ? replayed.stranded.get(name) ?? []
-          : []
-      ).at(0),
+      stranded: directories.flatMap(({ path, replayed }) => {
+        const stranded = replayed.stranded.get(name);
+        if (stranded === undefined || log === undefined) return [];
+        // An operator may have moved the log's folder away from its journal.
+        const isLost = path === log.directoryPath
+          ? replayed.mayLackRecords
+          : log.logEndOffset < stranded.endOffset;
+        return isLost ? [stranded] : [];
+      }).at(0),
     });
     if (loss === null) return;
     void this.#report({ topic: topic.name, partition: index }, loss);

@@ -57,7 +57,7 @@ import {
 const RECONCILE_LOGS = exchange(reconcileLogsRequest, reconcileLogsResponse);
 
 const BACKOFF: Backoff = { firstMs: 20, maxMs: 2000 };
-/** Offsets are withheld no longer than this, in case a log never gets its leader. */
+/** While a log waits for its leader or its object store, its offsets are withheld no longer than this. */
 const WITHHOLD_MS_MAX = 10_000;
 /** How many segments are searched for a producer's previous marker. */
 const SEARCHED_SEGMENTS = 2;
@@ -195,8 +195,9 @@ export class LogReconciler {
     return [
       ...this.#startedMs > fromMs ? this.#recovered.values() : [],
       ...this.#logEnds.values()
-        .filter(({ sinceMs, searched }) =>
-          sinceMs > fromMs && !searched.has(offsetsPartition)
+        .filter((end) =>
+          !end.searched.has(offsetsPartition) &&
+          (end.sinceMs > fromMs || hasFinalEnd(end))
         ).map(({ log }) => log.topic),
     ];
   }
@@ -253,6 +254,12 @@ export class LogReconciler {
   async #askCoordinators(): Promise<void> {
     const { host, cluster, peers, formerNameOf, logger } = this.#options;
     const held = [...this.#held];
+    // A topic of the same name may follow a deleted one.
+    for (const end of this.#logEnds) {
+      if (!cluster.image.topicsById.has(end.partition.topicId)) {
+        this.#logEnds.delete(end);
+      }
+    }
     const logEnds = [...this.#logEnds].filter(hasFinalEnd);
     const others = [...cluster.image.brokers.values()]
       .filter(({ id }) => id !== cluster.brokerId);

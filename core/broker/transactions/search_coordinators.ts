@@ -74,7 +74,7 @@ export async function searchCoordinators(
   const turn = new JobTurn(broker.host.clock);
   await Promise.all([...broker.groups.shards()].map(async (shard) => {
     try {
-      const rewound = await rewindOffsets(
+      const { rewound, isDone } = await rewindOffsets(
         shard,
         (topic, partition) => logEnds.get(`${partition} ${topic}`),
         turn,
@@ -82,7 +82,7 @@ export async function searchCoordinators(
       for (const { end: { logIndex }, groupId, offset } of rewound) {
         offsetsBeyondEnd.push({ logIndex, groupId, offset });
       }
-      offsetsPartitions.push(shard.partition);
+      if (isDone) offsetsPartitions.push(shard.partition);
     } catch (error) {
       // The partition is loading, has moved or is not writable; the leader retries.
       if (!(error instanceof KafkaError)) throw error;

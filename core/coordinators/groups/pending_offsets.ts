@@ -78,6 +78,10 @@ export class PendingOffsets {
     }
   }
 
+  *all(): Iterable<PendingOffset> {
+    for (const entries of this.#producers.values()) yield* entries;
+  }
+
   /** Names of the topics that have pending offsets. */
   topics(): Set<string> {
     return new Set(this.#groups.values().flatMap((topics) => topics.keys()));

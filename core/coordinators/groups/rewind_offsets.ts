@@ -26,7 +26,10 @@ interface Rewound<End> {
 
 /** A consumer that has outlived the recovery may commit its old position once more. */
 function isInLostTail(
-  { offset, leaderEpoch, commitTimestampMs }: CommittedOffset,
+  { offset, leaderEpoch, commitTimestampMs }: Pick<
+    CommittedOffset,
+    "offset" | "leaderEpoch" | "commitTimestampMs"
+  >,
   end: RecoveredEnd,
 ): boolean {
   return offset > end.endOffset &&
@@ -34,14 +37,24 @@ function isInLostTail(
       leaderEpoch >= 0 && leaderEpoch < end.leaderEpoch);
 }
 
-/** Resolves when the new offsets are durable. @throws {KafkaError} As `Shard.run`. */
+/**
+ * Resolves when the new offsets are durable.
+ *
+ * @returns `isDone` is false while an open transaction may still commit an offset in a lost tail.
+ * @throws {KafkaError} As `Shard.run`.
+ */
 export async function rewindOffsets<End extends RecoveredEnd>(
   shard: GroupShard,
   endOf: (topic: string, partition: number) => End | undefined,
   turn: JobTurn,
-): Promise<Rewound<End>[]> {
+): Promise<{ readonly rewound: Rewound<End>[]; readonly isDone: boolean }> {
   shard.assertActive();
-  const { offsets } = shard.state;
+  const { offsets, pending } = shard.state;
+  const isDone = ![...pending.all()].some(({ key, value }) => {
+    const end = endOf(key.topic, key.partition);
+    const commitTimestampMs = value.commitTimestamp;
+    return end && isInLostTail({ ...value, commitTimestampMs }, end);
+  });
   const rewound: Rewound<End>[] = [];
   for (const groupId of offsets.groupIds()) {
     const records: CoordinatorRecord[] = [];
@@ -71,5 +84,8 @@ export async function rewindOffsets<End extends RecoveredEnd>(
     appendInParts(shard, records);
     if (turn.isOver()) await turn.next();
   }
-  return await shard.run(() => ({ records: [], response: rewound }));
+  return await shard.run(() => ({
+    records: [],
+    response: { rewound, isDone },
+  }));
 }

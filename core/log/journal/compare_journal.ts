@@ -102,7 +102,11 @@ function compareRange(
     const batch = bytes.subarray(from, from + batchSize(bytes, from));
     const position = range.position + from;
     const offset = batchBaseOffset(batch);
-    const isSuperseded = hasOtherBatch(file, position, sizeBytes, batch) ||
+    const isTorn = equalBytes < held.length;
+    const isSuperseded = isTorn &&
+        (from > 0 ? [position] : [position, knownPosition]).some((start) =>
+          hasOtherBatch(file, start, position, batch)
+        ) ||
       baseOffsetsBeside(disk, range).some((baseOffset) =>
         baseOffset > range.baseOffset && baseOffset <= offset
       );
@@ -111,7 +115,7 @@ function compareRange(
       position <= sizeBytes &&
         (isTrusted || leadsTo(file, knownPosition, position, offset));
     if (!isReached) return { range, need: "stranded", from };
-    return { range, need: equalBytes < held.length ? "torn" : "missing", from };
+    return { range, need: isTorn ? "torn" : "missing", from };
   } finally {
     file.close();
   }
@@ -135,24 +139,23 @@ function baseOffsetsBeside(disk: Disk, { folder }: SegmentRange): number[] {
   return disk.list(folder).flatMap((name) => parseFileOffset(name) ?? []);
 }
 
-/** Whether a valid batch other than `own` begins at a position. */
+/** Whether a valid batch other than `own` covers a position. @param from Where a batch begins. */
 function hasOtherBatch(
   file: File,
+  from: number,
   position: number,
-  sizeBytes: number,
   own: Uint8Array,
 ): boolean {
-  const batch = new BatchScan(file, {
-    from: position,
-    to: sizeBytes,
-    chunkBytes: own.length,
-  }).next();
+  const scan = scanOf(file, from, file.size());
+  let batch = scan.next();
+  while (batch !== null && scan.position <= position) batch = scan.next();
   if (batch === null) return false;
   const bytes = new Uint8Array(batch.sizeBytes);
-  file.readAt(bytes, position);
+  file.readAt(bytes, batch.position);
   // No checksum covers the offset and the leader epoch, and a torn write can only lower them.
   return checksumIsValid(bytes, 0) &&
-    (batch.partitionLeaderEpoch > batchPartitionLeaderEpoch(own) ||
+    (batch.position < position ||
+      batch.partitionLeaderEpoch > batchPartitionLeaderEpoch(own) ||
       !bytesEqual(
         bytes.subarray(MAGIC_POSITION),
         own.subarray(MAGIC_POSITION),
@@ -166,13 +169,17 @@ function leadsTo(
   to: number,
   offset: number,
 ): boolean {
-  const scan = new BatchScan(file, {
+  const scan = scanOf(file, from, to);
+  const endOffset = scan.endOffset();
+  return endOffset !== null && endOffset <= offset && scan.fault === null;
+}
+
+function scanOf(file: File, from: number, to: number): BatchScan {
+  return new BatchScan(file, {
     from,
     to,
     chunkBytes: WHOLE_CHUNK_BYTES,
     reusesMemory: true,
     skipsBodies: true,
   });
-  const endOffset = scan.endOffset();
-  return endOffset !== null && endOffset <= offset && scan.fault === null;
 }

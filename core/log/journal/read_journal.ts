@@ -33,6 +33,8 @@ import { JOURNAL_FILES, JOURNAL_MARK } from "./journal_names.ts";
 import { FIRST_FILE_BYTES } from "./journal_rules.ts";
 import { keptBytes, type Limit, liveRounds } from "./replay_plan.ts";
 
+/** The folder of a log that a broker has deleted or set aside. */
+const RENAMED = /\.[0-9a-f]{32}-(delete|stray)$/;
 const CHUNK_BYTES = 4 * MIB;
 /** Appends are merged within this much of the journal, so that a replay needs few writes. */
 const STEP_BYTES = 16 * MIB;
@@ -221,21 +223,27 @@ export class JournalReader implements Disposable {
     if (parsePartitionName(name) === null) return "deleted";
     if (disk.stat(folder) === null) {
       const isRenamed = disk.list(this.#directory).some((each) =>
-        each.startsWith(`${name}.`) && !each.includes(this.id)
+        each.startsWith(`${name}.`) && RENAMED.test(each) &&
+        this.#topicIdIn(`${this.#directory}/${each}`) === topicId
       );
       return isRenamed ? "deleted" : "unknown";
     }
     if (isRenewed(disk, folder)) return "deleted";
     if (topicId === null) return "found";
+    const foundId = this.#topicIdIn(folder);
+    if (foundId === null) return "unknown";
+    return foundId === topicId || isCorruptTopicId(foundId, topicId)
+      ? "found"
+      : "deleted";
+  }
+
+  #topicIdIn(folder: string): string | null {
     const path = `${folder}/${PARTITION_METADATA}`;
-    const bytes = readWhole(disk, path);
+    const bytes = readWhole(this.#disk, path);
     try {
-      if (bytes === null) return "unknown";
-      const foundId = parsePartitionMetadata(path, bytes);
-      if (foundId === topicId) return "found";
-      return isCorruptTopicId(foundId, topicId) ? "found" : "deleted";
+      return bytes && parsePartitionMetadata(path, bytes);
     } catch (error) {
-      if (error instanceof CorruptFileError) return "unknown";
+      if (error instanceof CorruptFileError) return null;
       throw error;
     }
   }

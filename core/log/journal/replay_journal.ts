@@ -8,8 +8,8 @@
 
 import { concatBytes } from "../../platform/base/bytes.ts";
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
-import type { Disk } from "../../platform/host/host.ts";
-import { isCacheKept } from "../log_recovery/boot_id.ts";
+import { type Disk, HostError } from "../../platform/host/host.ts";
+import { isCacheKept, mayHaveFailedSync } from "../log_recovery/boot_id.ts";
 import {
   readCleanShutdown,
   removeCleanShutdown,
@@ -61,21 +61,32 @@ export async function replayJournal(
   }
   const stranded = new StrandedLogs(disk, directory, reader.id);
   const held = new Set<string>(), changed = new Set<string>();
-  const replay = compare(disk, reader, facts, ({ range, need, from }) => {
-    if (need === "obsolete") return;
+  // After a failed fsync, a page that looks right may not be on the disk.
+  const rewritesAll = mayHaveFailedSync(disk, directory);
+  const apply = ({ range, need, from }: Comparison): void => {
     const { name, path, position, parts } = range;
+    if (need === "obsolete") return;
     if (need === "stranded") {
       return stranded.add(name, concatBytes(parts).subarray(from));
     }
     held.add(path);
-    if (need !== "present") changed.add(path);
-    // After a failed fsync, a page that looks right may not be on the disk.
-    else if (facts.isCacheKept) return;
+    if (need === "present" && !rewritesAll) return;
     const file = disk.open(path, "write");
     try {
       file.writeAt(concatBytes(parts), position);
     } finally {
       file.close();
+    }
+    if (need !== "present") changed.add(path);
+  };
+  const replay = compare(disk, reader, facts, (comparison) => {
+    try {
+      apply(comparison);
+    } catch (error) {
+      // What a killed broker had not written was never acknowledged, and it must start to free space.
+      const isDispensable = facts.isCacheKept && comparison.need !== "torn" &&
+        error instanceof HostError && error.kind === "noSpace";
+      if (!isDispensable) throw error;
     }
   });
   reader.close();

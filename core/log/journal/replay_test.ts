@@ -146,6 +146,51 @@ for (const rolls of [false, true]) {
   });
 }
 
+Deno.test("a replay does not write into a batch that has replaced an earlier, larger one", async () => {
+  const scene = new Scene();
+  const replacement = "N".repeat(LARGE_BYTES + 1000);
+  await scene.cutAfter(async () => {
+    await scene.append(0, "L".repeat(LARGE_BYTES));
+    await scene.append(0, "truncated");
+    scene.sim.disk.syncDelayMs = 1000;
+    for (const other of [1, 2]) {
+      void scene.append(other, "slow");
+      await scene.wait(1);
+    }
+    scene.log().truncateTo(1);
+    await scene.append(0, replacement, true);
+  }, "kill");
+  scene.sim.disk.syncDelayMs = SYNC_MS;
+  await scene.run(() => {
+    ok(scene.values()[1] === replacement);
+    deepEqual(scene.reports, []);
+  });
+});
+
+for (const tellsMounts of [true, false]) {
+  Deno.test(`a killed broker starts on a full disk that needs space to overwrite (mount ids: ${tellsMounts})`, async () => {
+    const scene = new Scene({}, { isCopyOnWrite: true });
+    if (!tellsMounts) scene.sim.disk.mountId = null;
+    await scene.cutAfter(async () => {
+      await scene.append(0, "second");
+      if (!tellsMounts) return;
+      // This one reaches the journal, and not its segment.
+      const { sizeBytes } = scene.log();
+      await scene.append(0, "unwritten");
+      const file = scene.sim.host.disk.open(SEGMENT, "write");
+      file.truncate(sizeBytes);
+    }, "kill");
+    scene.sim.disk.failRandomly(
+      1,
+      "noSpace",
+      ({ action, path }) => action === "write" && path === SEGMENT,
+    );
+    await scene.run(() =>
+      deepEqual(scene.values().slice(0, 2), ["first", "second"])
+    );
+  });
+}
+
 const OTHER_WRITERS = {
   "Apache Kafka or an operator": [
     "replication-offset-checkpoint",
@@ -276,7 +321,9 @@ Deno.test("the records of a folder that was taken away are set aside, and those 
     await scene.cutAfter(() => scene.append(0, "second"));
     scene.sim.host.disk.rename(
       `${DIRECTORY}/t-0`,
-      isDeleted ? `${DIRECTORY}/t-0.${"0".repeat(32)}-delete` : "/data/t-0",
+      isDeleted
+        ? `${DIRECTORY}/t-0.${"0".repeat(32)}-delete`
+        : `${DIRECTORY}/t-0.bak`,
     );
     await scene.run(() =>
       deepEqual(strandedValues(scene), isDeleted ? [] : ["second"])

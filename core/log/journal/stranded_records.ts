@@ -47,6 +47,7 @@ export class StrandedLogs {
     } finally {
       file.close();
     }
+    this.logs.set(name, kept);
     kept.sizeBytes += batches.length;
     for (let at = 0; at < batches.length; at += batchSize(batches, at)) {
       kept.endOffset = batchLastOffset(batches, at) + 1;
@@ -70,9 +71,7 @@ export class StrandedLogs {
     }`;
     this.#disk.makeDirectory(folder);
     const startOffset = batchBaseOffset(batches);
-    const kept = { folder, startOffset, endOffset: startOffset, sizeBytes: 0 };
-    this.logs.set(name, kept);
-    return kept;
+    return { folder, startOffset, endOffset: startOffset, sizeBytes: 0 };
   }
 }
 

@@ -47,6 +47,11 @@ export function isCacheKept(disk: Disk, directory: string): boolean {
   return found !== null && bytesEqual(found, wanted);
 }
 
+/** A failure removes the file. Without one, the page cache has nothing that an fsync would not write. */
+export function mayHaveFailedSync(disk: Disk, directory: string): boolean {
+  return disk.stat(`${directory}/${KERNEL_LIFE}`) === null;
+}
+
 /**
  * Writes the file, if the boot can be identified; a full disk is not an error.
  *

@@ -87,12 +87,7 @@ export function decideStart(facts: StartFacts): StartOutcome {
   return { lastStop, trustsJournal };
 }
 
-/** Whether the logs have all that was written to them. */
-export function hasAllWrites(lastStop: LastStop): boolean {
-  return lastStop === "clean" || lastStop === "killed";
-}
-
-/** Whether they have all that waited for the disk. */
+/** Whether the logs have all that waited for the disk. */
 export function hasSyncedWrites(lastStop: LastStop): boolean {
-  return hasAllWrites(lastStop) || lastStop === "cut";
+  return lastStop === "clean" || lastStop === "killed" || lastStop === "cut";
 }

@@ -30,7 +30,7 @@ interface LastReplica {
 /** The loss of a log's end, or of the whole log. */
 export function endLoss(replica: LastReplica): Loss | null {
   const { name, isOnlyReplica, log, replayed, stranded } = replica;
-  if (log !== undefined && stranded !== undefined) {
+  if (stranded !== undefined) {
     const { startOffset, endOffset, folder } = stranded;
     return {
       recordCount: endOffset - startOffset,

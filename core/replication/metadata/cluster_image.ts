@@ -92,20 +92,29 @@ export interface RecoveryState {
   readonly elrElectionEpoch?: number;
   /** The last leader epoch whose leader was not known to have all committed records. */
   readonly recoveryEpoch?: number;
+  /** The last of those whose leader may lack records with `acks=all`, if it is not `recoveryEpoch`; -1 for none. */
+  readonly lossEpoch?: number;
   /** The first leader epoch of an undeleted topic. Earlier transactions may lack their markers. */
   readonly undeleteEpoch?: number;
 }
 
 /** The fields that carry over to a partition's next state. */
 export function recoveryOf(
-  { isRecovering, elr, elrElectionEpoch, recoveryEpoch, undeleteEpoch }:
-    RecoveryState,
+  {
+    isRecovering,
+    elr,
+    elrElectionEpoch,
+    recoveryEpoch,
+    lossEpoch,
+    undeleteEpoch,
+  }: RecoveryState,
 ): RecoveryState {
   return {
     ...isRecovering === true && { isRecovering },
     ...elr !== undefined && elr.length > 0 && { elr },
     ...elrElectionEpoch !== undefined && { elrElectionEpoch },
     ...recoveryEpoch !== undefined && { recoveryEpoch },
+    ...lossEpoch !== undefined && { lossEpoch },
     ...undeleteEpoch !== undefined && { undeleteEpoch },
   };
 }

@@ -101,9 +101,14 @@ function merged(
     const newer = heard.get(read.index);
     if (newer === undefined) return read;
     // Requests of the controller do not carry these.
-    const { elrElectionEpoch, recoveryEpoch, undeleteEpoch } = read;
+    const { elrElectionEpoch, recoveryEpoch, lossEpoch, undeleteEpoch } = read;
     return withOwnReplicas({
-      ...recoveryOf({ elrElectionEpoch, recoveryEpoch, undeleteEpoch }),
+      ...recoveryOf({
+        elrElectionEpoch,
+        recoveryEpoch,
+        lossEpoch,
+        undeleteEpoch,
+      }),
       ...newer,
     }, read);
   });

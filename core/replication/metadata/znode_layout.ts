@@ -317,6 +317,7 @@ export function encodeState(state: PartitionState): Uint8Array {
         elr: state.elr?.map(({ id, epoch }) => [id, epoch]),
         elr_election_epoch: state.elrElectionEpoch,
         recovery_epoch: state.recoveryEpoch,
+        loss_epoch: state.lossEpoch,
         undelete_epoch: state.undeleteEpoch,
       },
     }),
@@ -335,6 +336,7 @@ export function parseState(path: string, data: Uint8Array): PartitionState {
   const {
     elr_election_epoch: elrElectionEpoch,
     recovery_epoch: recoveryEpoch,
+    loss_epoch: lossEpoch,
     undelete_epoch: undeleteEpoch,
   } = own;
   const changes = arrayOf(json.kq_changes).flatMap(parseChange);
@@ -348,6 +350,7 @@ export function parseState(path: string, data: Uint8Array): PartitionState {
     ...(elr.length > 0 && { elr }),
     ...(typeof elrElectionEpoch === "number" && { elrElectionEpoch }),
     ...(typeof recoveryEpoch === "number" && { recoveryEpoch }),
+    ...(typeof lossEpoch === "number" && { lossEpoch }),
     ...(typeof undeleteEpoch === "number" && { undeleteEpoch }),
     ...(changes.length > 0 && { changes }),
   };

@@ -125,10 +125,10 @@ export class ReplicaTruncator {
     const knownEnd = Math.min(partition.acks.endOffset, logEndOffset);
     const { coversEarlierRuns } = partition.acks;
     const acknowledgedEnd = isEpochReused ? logEndOffset : knownEnd;
-    // Any other leader has all that was committed.
+    const { recoveryEpoch = -1, lossEpoch = recoveryEpoch } =
+      partition.leadership;
     const mayHaveAcksAll = isEpochReused === true ||
-      log.leaderEpochs.epochOf(offset) <
-        (partition.leadership.recoveryEpoch ?? -1);
+      log.leaderEpochs.epochOf(offset) < lossEpoch;
     const summary =
       `Truncated ${log.name} from offset ${logEndOffset} to ${offset}: ${reason}`;
     const path = this.mustKeep(partition, log, truncation)

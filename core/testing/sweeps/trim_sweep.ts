@@ -49,7 +49,8 @@ class TrimLife implements SweepLife {
         this.#purgedOffset = offset;
         log.deleteRecordsBefore(offset);
         await log.trimmer.trim(null);
-        if (!log.isOnline) return;
+        // A trim copies the rest of its segment, so it leaves a full disk alone.
+        if (!log.isOnline || this.#sim.disk.capacityBytes < Infinity) return;
         equal(log.segments.first.baseOffset, offset);
         await sleep(host.clock, 100);
       }

@@ -6,7 +6,7 @@
 import { hostError } from "../deno/error.ts";
 import { type DirectFile, HostError } from "../host.ts";
 import { usesFastPath } from "./fast_paths.ts";
-import { lastError, linux, openDescriptor } from "./libc.ts";
+import { linux, openDescriptor } from "./libc.ts";
 
 const ALIGNMENT_BYTES = 4096;
 
@@ -17,31 +17,56 @@ export function openDirect(path: string): DirectFile | null {
   const descriptor = openDescriptor(system, path, "writeDirect");
   if (descriptor < 0) return null;
   let isOpen = true;
+  let hasWorked = false;
   return {
     async write(source, position) {
       for (let at = 0; at < source.length;) {
-        const rest = source.subarray(at) as Uint8Array<ArrayBuffer>;
-        const call = [
-          descriptor,
-          rest,
-          BigInt(rest.length),
-          BigInt(position + at),
-        ] as const;
-        let count = isOpen ? await system.pwriteOffLoop(...call) : -1;
-        if (count <= 0 && !isOpen) {
+        if (!isOpen) {
           throw new HostError("closed", `Cannot write "${path}": it is closed`);
         }
-        // The other thread has the errno. The same write sends all its bytes to the device again.
-        if (count <= 0) count = system.pwrite(...call);
-        if (count <= 0) throw hostError(`write "${path}"`, lastError());
+        const count = await system.pwriteOffLoop(
+          descriptor,
+          source.subarray(at) as Uint8Array<ArrayBuffer>,
+          BigInt(source.length - at),
+          BigInt(position + at),
+        );
+        if (count <= 0) {
+          if (hasWorked) return await writeBuffered(path, source, position);
+          throw new HostError(
+            "unsupported",
+            `Cannot write "${path}": the file system has rejected direct I/O`,
+          );
+        }
         at += count;
       }
+      hasWorked = true;
     },
     close() {
       if (isOpen) system.close(descriptor);
       isOpen = false;
     },
   };
+}
+
+/**
+ * Repeats a failed write whole, to learn its errno, which stays on the thread that made the call.
+ * If this write succeeds, the bytes are durable.
+ */
+async function writeBuffered(
+  path: string,
+  source: Uint8Array,
+  position: number,
+): Promise<void> {
+  try {
+    using file = await Deno.open(path, { write: true });
+    await file.seek(position, Deno.SeekMode.Start);
+    for (let at = 0; at < source.length;) {
+      at += await file.write(source.subarray(at));
+    }
+    await file.syncData();
+  } catch (error) {
+    throw hostError(`write "${path}"`, error);
+  }
 }
 
 /** See `Disk.allocateAligned`. */

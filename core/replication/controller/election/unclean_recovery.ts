@@ -268,6 +268,8 @@ export class UncleanRecovery {
     const mayLoseRecords = isUnclean || wiped.length > 0 || elected.isDamaged;
     const state = withChanges(partition, {
       ...recoveredState(partition, elected.brokerId, { isUnclean }),
+      ...hasAllSynced &&
+        { lossEpoch: partition.lossEpoch ?? partition.recoveryEpoch ?? -1 },
       isrEpochs: [brokers.get(elected.brokerId)!.epoch],
     }, () => mayLoseRecords ? "recovery" : "logs-compared");
     const announce = () => {
