@@ -38,7 +38,7 @@ const OVERDUE_MS = 11_000;
 
 /** One broker with a console, which can be frozen and restarted. */
 export class LoneBroker {
-  readonly #port = freePorts(3);
+  readonly #port = freePorts(2);
   readonly address = `127.0.0.1:${this.#port}`;
   readonly url = `http://127.0.0.1:${this.#port + 1}/`;
   #running: RunningKq | null = null;
@@ -46,8 +46,8 @@ export class LoneBroker {
   constructor(
     private readonly executable: string,
     private readonly folder: string,
-    /** Adds a SCRAM listener and ACLs. Anonymous clients may still do everything. */
-    private readonly hasUsers: boolean = false,
+    /** Returns further settings as `KEY=VALUE`. It gets the broker's address. */
+    private readonly settings: (address: string) => string[] = () => [],
   ) {}
 
   async start(): Promise<void> {
@@ -57,16 +57,7 @@ export class LoneBroker {
       `--override=listeners=PLAINTEXT://127.0.0.1:${this.#port}`,
       "--override=offsets.topic.num.partitions=1",
       "--override=http.console=write",
-      ...this.hasUsers
-        ? [
-          `--override=listeners=PLAINTEXT://${this.address},SASL_PLAINTEXT://127.0.0.1:${
-            this.#port + 2
-          }`,
-          "--override=sasl.enabled.mechanisms=SCRAM-SHA-512",
-          "--override=authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
-          "--override=super.users=User:ANONYMOUS",
-        ]
-        : [],
+      ...this.settings(this.address).map((setting) => `--override=${setting}`),
     ], this.executable);
     await this.#running.until(/ready on/);
   }

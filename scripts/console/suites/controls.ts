@@ -1,8 +1,12 @@
 // The rarer controls work, and what the page says of a change or a search is true.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import type { Locator } from "playwright-core";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { createGroupConsumer } from "../../../core/client/group_consumer.ts";
+import { freePorts } from "../../../core/testing/free_ports.ts";
 import { LoneBroker } from "../outages.ts";
 import { ndjson, numbersIn, range } from "../records.ts";
 import {
@@ -18,6 +22,7 @@ import { SESSION_STEPS } from "./sessions.ts";
 
 interface LoneScene extends Scene {
   readonly broker: LoneBroker;
+  readonly folder: string;
 }
 
 async function busyGroup({ tab, kq, broker }: LoneScene): Promise<void> {
@@ -282,15 +287,85 @@ async function unreadableRecords({ tab, kq }: Scene): Promise<void> {
   equal(await tab.page.getByRole("cell", { name: '{"total":7}' }).count(), 2);
 }
 
+async function tieredRecords({ tab, kq, folder }: LoneScene): Promise<void> {
+  await kq(
+    "topic create archive -c remote.storage.enable=true -c local.retention.ms=1 -c segment.bytes=1048576",
+  );
+  await kq(
+    "produce archive",
+    range(0, 6).map((id) => `request-${id} ${"x".repeat(600_000)}\n`).join(""),
+  );
+  const first = `${folder}/data/archive-0/${"0".repeat(20)}.log`;
+  for (let left = 600; existsSync(first); left--) {
+    ok(left > 0, "The first segment leaves the local disk");
+    await setTimeout(100);
+  }
+  await tab.go("messages?topic=archive&text=request-0");
+  await tab.sees("Records", "Found 1 in 6");
+  deepEqual(numbersIn(await tab.download("Export as ndjson")), [0]);
+  await tab.go("topics?name=archive&tab=Purge+or+delete");
+  await tab.field("Records to delete").selectOption("offset");
+  await tab.submit("Preview the purge", { "First offset to keep": "2" });
+  await tab.sees("Purge records", /(Records|Offsets) to delete2/);
+  await tab.submit("Delete these records for good");
+  await tab.sees("Purge records", "Purged.");
+  equal(await recordCount(kq, "archive"), 4);
+}
+
+async function keyboardAlone({ tab, kq }: Scene): Promise<void> {
+  const { keyboard } = tab.page;
+  const use = async (target: Locator, text = ""): Promise<void> => {
+    await target.waitFor();
+    for (
+      let left = 200;
+      !await target.evaluate((each) => each.matches(":focus"));
+      left--
+    ) {
+      ok(left > 0, `Tab reaches ${target}`);
+      await keyboard.press("Tab");
+    }
+    await keyboard.type(text);
+    await keyboard.press("Enter");
+  };
+  const link = (name: string): Locator =>
+    tab.page.getByRole("link", { name, exact: true }).first();
+  await kq("topic create keys");
+  await kq("produce keys", "first\nsecond\n");
+  await kq("offset seek typists keys:0 2 --execute");
+  await use(link("Messages"));
+  await use(tab.field("Topic"), "keys");
+  await use(tab.page.getByRole("row").filter({ hasText: "second" }));
+  await use(tab.field("To topic"), "keys");
+  await tab.sees("Resend this record", "Sent to keys:0:2");
+  await use(link("Groups"));
+  await use(link("typists"));
+  await use(button(tab, "Preview"));
+  await use(button(tab, "Reset 1 offset"));
+  await tab.sees("Reset offsets", "To undo");
+  equal(await kq("offset export typists"), "keys,0,0\n");
+  await use(button(tab, "Undo"));
+  await tab.sees("Reset offsets", "undone");
+}
+
 export async function controls(
   { executable, folder, ending, tab, other, steps }: Stage,
 ): Promise<void> {
-  const broker = new LoneBroker(executable, folder, true);
+  const saslPort = freePorts();
+  const broker = new LoneBroker(executable, `${folder}/data`, (address) => [
+    `listeners=PLAINTEXT://${address},SASL_PLAINTEXT://127.0.0.1:${saslPort}`,
+    "sasl.enabled.mechanisms=SCRAM-SHA-512",
+    "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
+    "super.users=User:ANONYMOUS",
+    `remote.log.storage.url=${folder}/remote`,
+    "remote.log.manager.task.interval.ms=500",
+    "log.initial.task.delay.ms=0",
+    "log.retention.check.interval.ms=1000",
+  ]);
   ending.defer(() => broker.stop());
   await broker.start();
   await tab.page.goto(broker.url);
   const kq = kqWith("-b", broker.address);
-  await steps<LoneScene>({ tab, other, kq, broker }, [
+  await steps<LoneScene>({ tab, other, kq, broker, folder }, [
     busyGroup,
     produceForm,
     exportAfterErasure,
@@ -299,6 +374,8 @@ export async function controls(
     pages,
     cancelledExport,
     unreadableRecords,
+    tieredRecords,
+    keyboardAlone,
     ...SESSION_STEPS,
     lostCoordinator,
   ]);
