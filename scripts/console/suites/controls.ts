@@ -61,7 +61,7 @@ async function busyGroup({ tab, kq, broker }: LoneScene): Promise<void> {
     await button(tab, "Reset, wherever the group is").waitFor();
     await commitsMore();
     await tab.submit("Reset, wherever the group is");
-    await tab.sees(card, "done", "To undo");
+    await tab.sees(card, "done", "To undokq");
     await commitsMore();
     equal(firstRecordCount, 2);
     await tab.submit("Undo");
@@ -89,7 +89,7 @@ async function lostCoordinator(
     await other.submit("Preview", { Offset: "20260501" });
     await other.sees("Reset offsets", "--to-offset 20260501 ");
     await other.submit("Reset 1 offset");
-    await other.sees("Reset offsets", "To undo");
+    await other.sees("Reset offsets", "To undokq");
     await broker.stop();
     await other.card("Offsets and members").getByRole("alert").waitFor()
       .finally(() => broker.start());
@@ -341,7 +341,7 @@ async function keyboardAlone({ tab, kq }: Scene): Promise<void> {
   await use(link("typists"));
   await use(button(tab, "Preview"));
   await use(button(tab, "Reset 1 offset"));
-  await tab.sees("Reset offsets", "To undo");
+  await tab.sees("Reset offsets", "To undokq");
   equal(await kq("offset export typists"), "keys,0,0\n");
   await use(button(tab, "Undo"));
   await tab.sees("Reset offsets", "undone");
