@@ -7,6 +7,7 @@ import type { Locator } from "playwright-core";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { createGroupConsumer } from "../../../core/client/group_consumer.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
+import { startApplication } from "../../../core/testing/scenarios/lag/application.ts";
 import { LoneBroker } from "../outages.ts";
 import { ndjson, numbersIn, range } from "../records.ts";
 import {
@@ -71,6 +72,20 @@ async function busyGroup({ tab, kq, broker }: LoneScene): Promise<void> {
     isRunning = false;
     await consuming;
     await consumer.close();
+  }
+}
+
+async function stuckConsumer({ tab, kq, broker }: LoneScene): Promise<void> {
+  await kq("topic create poison");
+  await kq("produce poison", "x\n".repeat(9));
+  const stop = startApplication(denoHost(), "poison", {
+    "bootstrap.servers": broker.address,
+  });
+  try {
+    await tab.go("groups?name=poison");
+    await tab.sees("Offsets and members", "skip it with “past one record”");
+  } finally {
+    await stop();
   }
 }
 
@@ -367,6 +382,7 @@ export async function controls(
   const kq = kqWith("-b", broker.address);
   await steps<LoneScene>({ tab, other, kq, broker, folder }, [
     busyGroup,
+    stuckConsumer,
     produceForm,
     exportAfterErasure,
     counts,

@@ -109,8 +109,6 @@ async function stuckGroup({ tab, kq, settings }: SiteScene): Promise<void> {
   }
   await tab.go("overview");
   await tab.sees("Health", "Healthy3 of 3 brokers", "Group billing is stuck");
-  await tab.go("groups?name=billing");
-  await tab.sees("Offsets and members", "skip it with “past one record”");
 }
 
 async function oneNodeDown({ tab, nodes }: SiteScene): Promise<void> {
