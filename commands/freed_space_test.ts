@@ -116,7 +116,7 @@ async function check(
     }
   }
   await cluster.sleep(10_000);
-  const count = /(?:deletes about|\(up to) ([\d,]+) record/.exec(
+  const count = /(?:deletes about |purge t \()([\d,]+) (?:record|offset)/.exec(
     preview.split("\n").filter((each) => !/ frees? /.test(each)).join(),
   )?.[1];
   equal(deletedCount() - startBefore, Number(count ?? 0), context);
