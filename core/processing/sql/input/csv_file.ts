@@ -7,6 +7,7 @@ import {
   tableHeight,
 } from "../../../platform/base/csv_separator.ts";
 import type { ReadChunk } from "../../../platform/base/read_chunk.ts";
+import { MIB } from "../../../platform/base/units.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { RecordError } from "../formats/format.ts";
 import { cellsOf } from "../formats/delimited.ts";
@@ -16,6 +17,7 @@ import {
   firstLines,
   lineEnd,
   type Runs,
+  SAMPLE_BYTES_MAX,
   textRows,
 } from "./text_rows.ts";
 
@@ -103,6 +105,11 @@ export async function openCsv(
   const line: Uint8Array | null = names === undefined
     ? (await rows(aboveCount).next()).value[0].value
     : null;
+  if (line !== null && line.length > SAMPLE_BYTES_MAX) {
+    throw new RecordError(
+      `${path}: the header is longer than the limit of ${SAMPLE_BYTES_MAX / MIB} MiB; check that the file is CSV, and has line breaks`,
+    );
+  }
   const header = names ?? cellsOf(decodeUtf8(line!), delimiter);
   const cells = new CsvCells(delimiter, header);
   if (line !== null) cells.split(line);

@@ -2,7 +2,7 @@
 
 import {
   decodeLatin1,
-  decodeUtf8,
+  decodeUtf8Lossy,
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
 import {
@@ -24,7 +24,7 @@ const { Buffer } = process.getBuiltinModule("node:buffer");
 const LIST_LENGTH_MAX = 2048;
 /** A row is held several times, as bytes, as text and as JSON. */
 const ROW_BYTES_MAX = 16 * MIB;
-const SAMPLE_BYTES_MAX = MIB;
+export const SAMPLE_BYTES_MAX = MIB;
 const NO_HEADERS: TopicRecord["headers"] = [];
 const [LF, CR, SPACE, QUOTE] = [10, 13, 32, 34];
 const [OPEN_ARRAY, CLOSE_ARRAY] = [0x5b, 0x5d];
@@ -77,7 +77,7 @@ export async function firstText(
   return chunk === null ? "" : decodeLatin1(chunk.subarray(0, 64 * 1024));
 }
 
-/** The first lines of a file that are not empty: at most `count`, and fewer if they are long. */
+/** The first lines of a file that are not empty: at most `count`. If they are long, the sample ends early, even inside a line. */
 export async function firstLines(
   file: ReadChunk,
   path: string,
@@ -89,7 +89,7 @@ export async function firstLines(
     for (const { value } of list) {
       sizeBytes += value!.length;
       if (
-        lines.push(decodeUtf8(value!)) === count || sizeBytes > SAMPLE_BYTES_MAX
+        lines.push(decodeUtf8Lossy(value!.subarray(0, SAMPLE_BYTES_MAX))) === count || sizeBytes > SAMPLE_BYTES_MAX
       ) {
         return { lines, isWhole: false };
       }
