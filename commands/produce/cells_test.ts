@@ -259,27 +259,19 @@ Deno.test("flags name and type the columns, and all files get the same types", (
     equal(mixed.exitCode, 1);
   }));
 
-Deno.test("a row may have 16 MiB", () =>
+Deno.test("a row may have 4 MiB, or max.request.size", () =>
   withLoader(async ({ kq, save }) => {
     await kq(["config", "set", "topic", "t", "max.message.bytes=20000000"]);
-    for (
-      const [extraBytes, message] of [[0, /would send 2 records/], [
-        1,
-        /line 3: .*limit of 16 MiB/,
-      ]] as const
-    ) {
-      const path = save("in", `a\nx\n${"x".repeat(2 ** 24 + extraBytes)}\r\n`);
+    const cases: [extraBytes: number, flags: string[], message: RegExp][] = [
+      [0, [], /would send 2 records/],
+      [1, [], /line 3: .*limit of 4 MiB.*-X max.request.size=N/],
+      [1, ["-X", "max.request.size=5000000"], /would send 2 records/],
+    ];
+    for (const [extraBytes, flags, message] of cases) {
+      const path = save("in", `a\nx\n${"x".repeat(2 ** 22 + extraBytes)}\r\n`);
       match(
-        (await kq([
-          "produce",
-          "t",
-          path,
-          "-i",
-          "csv",
-          "--column-type",
-          "a=text",
-          "--dry-run",
-        ])).stderr,
+        (await kq(["produce", "t", path, "-i", "csv", "--dry-run", ...flags]))
+          .stderr,
         message,
       );
     }

@@ -219,7 +219,11 @@ Deno.test("a bad file sends nothing, and the error names the line and the cause"
       ["Stock;;\nname;2024;2025\nx;1;2\n", "-i csv", /may be a title/],
       ["1,2.5\n3,4.5\n", "-i csv", /looks like a row.*--yes/s],
       ["", "-i csv", /is empty/],
-      [`${"x".repeat(2 ** 20)},a\n1,2\n`, "-i csv", /header is longer than .* 1 MiB/],
+      [
+        `${"x".repeat(2 ** 20)},a\n1,2\n`,
+        "-i csv",
+        /header is longer than .* 1 MiB/,
+      ],
       [
         "id,name\n1,a\n,b\n",
         "-i csv --key-field id",

@@ -194,7 +194,8 @@ export default command({
   details: `
     Reads standard input or files, then prints to stderr how many records went to each partition. If
     a record fails, prints its line number and exits with 1. A file of rows or of ndjson may be
-    gzipped. Such a file, or one with a schema, is checked before its first record is sent. A row of CSV or JSON may have at most 16 MiB. With --transactional-id, a failure or
+    gzipped. Such a file, or one with a schema, is checked before its first record is sent. A row of CSV or JSON may have 4 MiB,
+    or as much as -X max.request.size if that is larger. With --transactional-id, a failure or
     Ctrl-C aborts the open transaction. A writer that fails looks like the end of the input, so load
     from a file if that matters.`,
   args: [

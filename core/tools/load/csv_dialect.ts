@@ -8,6 +8,7 @@ import type { CsvFile } from "../../processing/sql/input/csv_file.ts";
 import { MISSING } from "../../processing/sql/input/infer_csv.ts";
 import {
   lineEnd,
+  type RowLimit,
   RUN_ROW_COUNT,
   type Runs,
   textRows,
@@ -90,11 +91,12 @@ const PSQL_LINES = runOf(
  */
 export async function findPsqlNull(
   files: Iterable<{ readonly name: string; readonly read: ReadChunk }>,
+  rowLimit: RowLimit,
 ): Promise<string | null> {
   const first: Partial<Record<"null" | "escape" | "other", string>> = {};
   const runs: Runs = { pattern: PLAIN_LINES, onRun: () => {} };
   for (const { name, read } of files) {
-    for await (const list of textRows(read, name, lineEnd, 0, runs)) {
+    for await (const list of textRows(read, name, lineEnd, 0, runs, rowLimit)) {
       for (const { value, line } of list) {
         if (!value!.includes(BACKSLASH)) continue;
         for (

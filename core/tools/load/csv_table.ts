@@ -104,6 +104,7 @@ async function openFiles(
         isTsv: options.input === "tsv",
         names: options.columnNames,
         isEscaped,
+        rowLimit: options.rowLimit,
       }),
     );
     input.release();
@@ -131,12 +132,15 @@ async function openFiles(
   const withTabs = [...files.keys()].filter((input) =>
     files.get(input)!.delimiter === "\t"
   );
-  const psqlNull = await findPsqlNull(function* () {
-    for (const input of withTabs) {
-      yield { name: input.name, read: chunksOf(input) };
-      input.release();
-    }
-  }());
+  const psqlNull = await findPsqlNull(
+    function* () {
+      for (const input of withTabs) {
+        yield { name: input.name, read: chunksOf(input) };
+        input.release();
+      }
+    }(),
+    options.rowLimit,
+  );
   if (psqlNull === null) return files;
   context.note(printable(
     `note: ${psqlNull}, so kq reads PostgreSQL's text format; --escapes none keeps the backslashes`,

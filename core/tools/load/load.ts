@@ -4,6 +4,7 @@ import { bulkAccessOf, type Producer } from "../../client/producer.ts";
 import { KEY_PARTITIONERS } from "../../client/producer/key_partitioners.ts";
 import { readProducerSettings } from "../../client/producer/producer_settings.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { MIB } from "../../platform/base/units.ts";
 import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { type Side, SIDES } from "../cli/formats/content_types.ts";
@@ -29,6 +30,9 @@ import { Sending } from "./sending.ts";
 import { Checks, type Target } from "./target.ts";
 import { TombstoneCheck } from "./tombstones.ts";
 import { Committing } from "./transactions.ts";
+
+/** Four times what a topic accepts by default. Rejecting a longer row could take more than 300 MB. */
+const ROW_BYTES_MAX = 4 * MIB;
 
 /** The flags of `kq produce`, with its lists parsed. */
 export interface LoadFlags extends EncodeFlags, CsvFlags {
@@ -73,6 +77,13 @@ export async function load(
     isEmptyNull: flags.tombstone,
     isEncoded,
     recordBytesMax: recordBytesMaxOf(config),
+    rowLimit: {
+      sizeBytes: Math.max(
+        ROW_BYTES_MAX,
+        config.has("max.request.size") ? recordBytesMaxOf(config) : 0,
+      ),
+      advice: "raise the limit with -X max.request.size=N",
+    },
     findTopicLimit: async () =>
       isEncoded ? null : await uncompressedLimit(context, config, topic),
   });

@@ -39,7 +39,12 @@ export function rowEncoder(
       ? converting((value) => withTimes(type, value))
       : encode;
   }
-  const encodeAny = converting((value) => withAvroTimes(schema.type, value));
+  const hasTimes = [source.text, ...source.references.values()].some((text) =>
+    text.includes("timestamp-")
+  );
+  const encodeAny = !hasTimes
+    ? encode
+    : converting((value) => withAvroTimes(schema.type, value));
   let transcoder: AvroTranscoder | undefined;
   return (json) => {
     const bytes = transcoder?.transcode(json) ?? encodeAny(json);

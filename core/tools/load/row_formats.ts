@@ -1,5 +1,6 @@
 // The formats of rows that `produce` reads, and what their readers have in common.
 
+import type { RowLimit } from "../../processing/sql/input/text_rows.ts";
 import type { HarmFlags } from "../cli/harm.ts";
 import type { FieldFlags } from "./row_records.ts";
 
@@ -41,6 +42,7 @@ export interface CsvFlags extends HarmFlags {
 
 export interface RowOptions extends FieldFlags, CsvFlags {
   readonly input: RowFormat;
+  readonly rowLimit: RowLimit;
   /** How the value's schema wants the cells of a CSV column; by default, they are inferred. */
   readonly ruleOf?: (name: string) => CellRule;
 }

@@ -39,7 +39,7 @@ export async function openRows(
     recordInputs(rows, rowRecords(options, context.host.clock.wallMs()));
   const { input } = options;
   if (input === "json" || input === "jsonl") {
-    return (file, isChecked) => inputsOf(jsonRows(file, input, isChecked));
+    return (file, isChecked) => inputsOf(jsonRows(file, options, isChecked));
   }
   try {
     if (input === "parquet") {
@@ -105,13 +105,20 @@ function recordInputs<T>(
 /** A line is sent as it is. An object of several lines becomes one. */
 function jsonRows(
   file: InputFile,
-  input: "json" | "jsonl",
+  { input, rowLimit }: RowOptions,
   isChecked: boolean,
 ): Rows<TopicRecord> {
   const isLines = input === "jsonl";
   return {
     unit: "line",
-    lists: textRows(file.chunks(), file.name, isLines ? lineEnd : objectEnd),
+    lists: textRows(
+      file.chunks(),
+      file.name,
+      isLines ? lineEnd : objectEnd,
+      0,
+      undefined,
+      rowLimit,
+    ),
     lineOf: ({ line }) => line!,
     toJson({ value }) {
       const bytes = value!;

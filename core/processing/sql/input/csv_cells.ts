@@ -106,7 +106,10 @@ export class CsvCells {
     if (this.isEscaped) {
       return text.replace(/\\([\\bfnrtv])/g, (_, letter) => ESCAPES[letter]);
     }
-    return this.areQuoted[column] === 1 ? text.replaceAll('""', '"') : text;
+    // `replaceAll` takes much more memory for a long cell.
+    return this.areQuoted[column] === 1 && text.includes('"')
+      ? text.split('""').join('"')
+      : text;
   }
 
   /** The value of a short, plain number such as `-12.5`; NaN if `text` must be parsed instead. */

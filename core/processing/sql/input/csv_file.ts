@@ -16,6 +16,7 @@ import {
   csvRowEnd,
   firstLines,
   lineEnd,
+  type RowLimit,
   type Runs,
   SAMPLE_BYTES_MAX,
   textRows,
@@ -56,6 +57,7 @@ export interface CsvOptions {
   readonly names?: readonly string[];
   /** Whether the file is in PostgreSQL's text format, which has escapes and no quoting. */
   readonly isEscaped?: boolean;
+  readonly rowLimit?: RowLimit;
 }
 
 /** A file has no header line, because it has no lines. */
@@ -74,9 +76,9 @@ interface Sample {
 export async function openCsv(
   open: () => ReadChunk,
   path: string,
-  { delimiter: given, isTsv, names, isEscaped = false }: CsvOptions,
+  { delimiter: given, isTsv, names, isEscaped = false, rowLimit }: CsvOptions,
 ): Promise<CsvFile> {
-  const sample = await firstLines(open(), path, SAMPLE_LINE_COUNT);
+  const sample = await firstLines(open(), path, SAMPLE_LINE_COUNT, rowLimit);
   const { lines } = sample;
   // Excel's line that names the separator.
   const declared = /^"?sep=([\t -~])"?$/i.exec(lines[0] ?? "")?.[1];
@@ -101,13 +103,15 @@ export async function openCsv(
   const aboveCount = titleCount + Number(declared !== undefined);
   const rowEnd = isEscaped ? lineEnd : csvRowEnd(delimiter);
   const rows = (skippedCount: number, runs?: Runs, read = open()) =>
-    textRows(read, path, rowEnd, skippedCount, runs);
+    textRows(read, path, rowEnd, skippedCount, runs, rowLimit);
   const line: Uint8Array | null = names === undefined
     ? (await rows(aboveCount).next()).value[0].value
     : null;
   if (line !== null && line.length > SAMPLE_BYTES_MAX) {
     throw new RecordError(
-      `${path}: the header is longer than the limit of ${SAMPLE_BYTES_MAX / MIB} MiB; check that the file is CSV, and has line breaks`,
+      `${path}: the header is longer than the limit of ${
+        SAMPLE_BYTES_MAX / MIB
+      } MiB; check that the file is CSV, and has line breaks`,
     );
   }
   const header = names ?? cellsOf(decodeUtf8(line!), delimiter);

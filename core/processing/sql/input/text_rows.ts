@@ -22,12 +22,19 @@ const { Buffer } = process.getBuiltinModule("node:buffer");
 
 /** Longer lists would survive minor garbage collections. */
 const LIST_LENGTH_MAX = 2048;
-/** A row is held several times, as bytes, as text and as JSON. */
-const ROW_BYTES_MAX = 16 * MIB;
 export const SAMPLE_BYTES_MAX = MIB;
 const NO_HEADERS: TopicRecord["headers"] = [];
 const [LF, CR, SPACE, QUOTE] = [10, 13, 32, 34];
 const [OPEN_ARRAY, CLOSE_ARRAY] = [0x5b, 0x5d];
+
+/** The longest row. A reader holds a row many times over, as bytes, as text and as objects. */
+export interface RowLimit {
+  readonly sizeBytes: number;
+  /** How to raise it, for the error. */
+  readonly advice?: string;
+}
+
+const ROW_LIMIT: RowLimit = { sizeBytes: 16 * MIB };
 
 /** A file cannot be read from some line on. */
 export class FileError extends RecordError {
@@ -82,14 +89,16 @@ export async function firstLines(
   file: ReadChunk,
   path: string,
   count: number,
+  limit?: RowLimit,
 ): Promise<{ lines: string[]; isWhole: boolean }> {
   const lines: string[] = [];
   let sizeBytes = 0;
-  for await (const list of textRows(file, path, lineEnd)) {
+  for await (const list of textRows(file, path, lineEnd, 0, undefined, limit)) {
     for (const { value } of list) {
       sizeBytes += value!.length;
       if (
-        lines.push(decodeUtf8Lossy(value!.subarray(0, SAMPLE_BYTES_MAX))) === count || sizeBytes > SAMPLE_BYTES_MAX
+        lines.push(decodeUtf8Lossy(value!.subarray(0, SAMPLE_BYTES_MAX))) ===
+          count || sizeBytes > SAMPLE_BYTES_MAX
       ) {
         return { lines, isWhole: false };
       }
@@ -156,11 +165,12 @@ export async function* textRows(
   rowEnd: RowEnd,
   skippedCount = 0,
   runs?: Runs,
+  limit: RowLimit = ROW_LIMIT,
 ): AsyncGenerator<TopicRecord[]> {
   const read = textChunks(file, path);
-  const splitter = new RowSplitter(path, rowEnd, -skippedCount, runs);
+  const splitter = new RowSplitter(path, rowEnd, -skippedCount, limit, runs);
   for (let rest: Uint8Array = new Uint8Array(0);;) {
-    const { bytes, isLast } = await extended(rest, read);
+    const { bytes, isLast } = await extended(rest, read, limit);
     splitter.checkText(isLast ? bytes : withoutPartialCharacter(bytes));
     // As Latin-1 text, the chunk can be searched natively, and its indexes stay the same.
     const text = Buffer.from(bytes.buffer, 0, bytes.length).toString("latin1");
@@ -181,9 +191,10 @@ export async function* textRows(
 async function extended(
   rest: Uint8Array,
   read: ReadChunk,
+  limit: RowLimit,
 ): Promise<{ bytes: Uint8Array; isLast: boolean }> {
   const wantedBytes = rest.length > MIB / 4
-    ? Math.min(2 * rest.length, ROW_BYTES_MAX)
+    ? Math.min(2 * rest.length, limit.sizeBytes)
     : 0;
   let [bytes, size] = [rest, rest.length];
   do {
@@ -224,6 +235,7 @@ class RowSplitter {
     readonly path: string,
     readonly rowEnd: RowEnd,
     private offset: number,
+    readonly rowLimit: RowLimit,
     readonly runs?: Runs,
   ) {}
 
@@ -248,11 +260,15 @@ class RowSplitter {
   }
 
   #checkSize(rowBytes: number): void {
-    if (rowBytes <= ROW_BYTES_MAX) return;
+    const { sizeBytes, advice } = this.rowLimit;
+    if (rowBytes <= sizeBytes) return;
+    const size = sizeBytes % MIB === 0
+      ? `${sizeBytes / MIB} MiB`
+      : `${sizeBytes} bytes`;
     throw this.#error(
-      `the row is longer than the limit of ${
-        ROW_BYTES_MAX / MIB
-      } MiB; check that its quotes and braces are closed`,
+      `the row is longer than the limit of ${size}; check that its quotes and braces are closed${
+        advice ? `, or ${advice}` : ""
+      }`,
     );
   }
 
