@@ -57,7 +57,7 @@ export class CsvJson {
     const cells = this.#cells, out = this.#out, rules = this.#rules;
     cells.open(row);
     if (
-      cells.isEmpty && !rules.some((_, column) => this.#isEmptyText(column))
+      cells.isEmpty && !this.#hasEmptyText()
     ) return null;
     out.sizeBytes = 0;
     for (let column = 0; column < rules.length; column++) {
@@ -83,6 +83,10 @@ export class CsvJson {
     // In place of the first comma.
     json[0] = 0x7b;
     return new Uint8Array(out.view.buffer, 0, out.sizeBytes);
+  }
+
+  #hasEmptyText(): boolean {
+    return this.#rules.some((_, column) => this.#isEmptyText(column));
   }
 
   /** For an empty cell. */

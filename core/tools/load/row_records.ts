@@ -1,6 +1,7 @@
 // Makes a record of a row's JSON object, with the key and the timestamp from its fields.
 
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { newBytes } from "../../platform/base/new_bytes.ts";
 import { didYouMean } from "../../platform/config/did_you_mean.ts";
 import { NO_HEADERS } from "../../platform/record/record.ts";
 import { RecordError } from "../../processing/sql/formats/format.ts";
@@ -143,12 +144,14 @@ class RowField {
   bytes(json: Uint8Array): Uint8Array {
     const start = this.#start, end = this.#end;
     if (json[start] !== QUOTE) return json.subarray(start, end);
-    for (let at = start; at < end; at++) {
-      if (json[at] === BACKSLASH) {
+    // A short copy is cheaper than `subarray`.
+    const bytes = newBytes(end - start - 2);
+    for (let at = 0; at < bytes.length; at++) {
+      if ((bytes[at] = json[start + 1 + at]) === BACKSLASH) {
         return encodeUtf8(stringValue(json, start, end));
       }
     }
-    return json.subarray(start + 1, end - 1);
+    return bytes;
   }
 
   /** Adds the value as JSON. @param isText If so, a number or a boolean gets quotes. */

@@ -26,6 +26,10 @@ export function changedRecord(
   target: Target,
 ): InputRecord {
   const { key = record.key, headers, partitioner, isEmptyNull } = target;
+  if (
+    key === record.key && headers.length === 0 && !isEmptyNull &&
+    target.partition === undefined && partitioner === undefined
+  ) return record;
   return {
     partition: target.partition ??
       (partitioner === undefined ? record.partition : undefined),

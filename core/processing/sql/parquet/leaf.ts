@@ -304,12 +304,16 @@ function byteArrayPage(
     { ...decoder, type: "BOOLEAN" },
   );
   const { view } = readerOf(bytes);
+  // A view of the buffer is cheaper than `subarray`.
+  const { buffer, byteOffset } = bytes;
   let at = 0;
   const next = () => {
     if (at + 4 > bytes.length) return undefined;
     const start = at + 4;
     at = start + view.getUint32(at, true);
-    return at > bytes.length ? undefined : bytes.subarray(start, at);
+    return at > bytes.length
+      ? undefined
+      : new Uint8Array(buffer, byteOffset + start, at - start);
   };
   // Each kind of levels that the column has comes first, also after its length.
   const path: readonly SchemaTree[] = decoder.schemaPath;
