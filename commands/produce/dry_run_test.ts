@@ -2,6 +2,7 @@
 
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { withLoader } from "../../core/testing/fixtures/file_loader.ts";
+import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
 
 Deno.test("a dry run has the exit code of the load, and changes nothing", () =>
   withLoader(async ({ kq, save }) => {
@@ -82,3 +83,19 @@ Deno.test("a dry run has the exit code of the load, and changes nothing", () =>
       '{"id":1}\n',
     );
   }));
+
+Deno.test("a dry run knows whether the brokers create a missing topic", async () => {
+  for (const isCreated of [true, false]) {
+    await CommandCluster.run(async (cluster) => {
+      const options = { stdin: "x\n" };
+      const dry = await cluster.attempt("produce new --dry-run", options);
+      const real = await cluster.attempt("produce new", options);
+      doesNotMatch(dry.stderr, /could not check/);
+      deepEqual(
+        [dry.exitCode, real.exitCode],
+        isCreated ? [0, 0] : [4, 4],
+        dry.stderr + real.stderr,
+      );
+    }, { "auto.create.topics.enable": `${isCreated}` });
+  }
+});

@@ -119,11 +119,11 @@ async function createsTopics(
   context: CommandContext,
   admin: Admin,
 ): Promise<boolean> {
-  const [broker] = admin.cluster.metadata.nodes.keys();
+  const { nodes: [{ id }] } = await admin.describeCluster();
   const [described] = await ifAvailable(
     admin.describeConfigs([{
       type: ConfigResourceType.broker,
-      name: `${broker}`,
+      name: `${id}`,
     }]),
   );
   const setting = described?.entries.find(({ name }) =>
