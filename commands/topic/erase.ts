@@ -157,8 +157,12 @@ export default command({
       ? []
       : [`key == ${JSON.stringify(flags.key)}`];
     const where = [...ofKey, ...flags.where], nowMs = clock.wallMs();
-    const newSearch = () =>
-      new RecordSearch({ ...flags, where, isStrict: true }, nowMs, contents);
+    const newSearch = (stopsAtUnread = true) =>
+      new RecordSearch(
+        { ...flags, where, isStrict: true, stopsAtUnread },
+        nowMs,
+        contents,
+      );
     // An invalid condition or pattern needs no cluster.
     newSearch();
     const excluded = flags.exclude.map((text) => topicPattern(text));

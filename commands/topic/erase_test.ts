@@ -581,6 +581,17 @@ test("an offset range needs its partition, and a number key its type", async (wo
   deepEqual(world.secretFiles(), []);
 });
 
+test("it names an export that has the records, and no other", async (world) => {
+  await world.kq("topic create t");
+  await world.kq("produce t -k :", "bob:b\n");
+  await world.kq("consume t --group early --until-end --output-dir /early");
+  await world.kq("produce t -k :", THREE);
+  await world.kq("consume t --group late --until-end --output-dir /late");
+  await world.kq("consume t --group reader --until-end");
+  const { stderr } = await world.attempt(ERASE);
+  deepEqual(stderr.match(/(?<=the group )\S+(?= has exported)/g), ["late"]);
+});
+
 test("it does not warn of backups that cannot have the records", async (world) => {
   await world.kq("topic create t u");
   await world.kq("produce t -k :", "bob:b\n");

@@ -159,7 +159,6 @@ export class Erasure {
     const request = this.#request, footprint = this.#footprint;
     const { deadLetters, applications } = this.#lineage;
     const named = request.topics.get(topic);
-    const search = named === undefined ? null : request.newSearch();
     const writer = this.#writerOf(topic), sources = deadLetters.get(topic);
     // Offsets and partitions are those of the named topic, not of its inputs.
     const state = writer === undefined ||
@@ -174,6 +173,10 @@ export class Erasure {
             !request.topics.has(input) || this.#writerOf(input) !== undefined
           ),
       });
+    // An application may have given its topic other keys, which `state` compares in their own forms.
+    const search = named === undefined
+      ? null
+      : request.newSearch(state === null || !request.identity?.isKey);
     const filters = [
       state?.filter,
       search === null && sources !== undefined &&

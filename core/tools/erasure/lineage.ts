@@ -11,6 +11,7 @@ import { MetadataKey } from "../../processing/streams/task/event_times.ts";
 import { hiddenByAcls, offlineCoordinators } from "../access/visibility.ts";
 import { bestEffort } from "../change/best_effort.ts";
 import { type NotChecked, notChecked } from "../cli/check_result.ts";
+import { EXPORT_METADATA } from "../export/file_names.ts";
 import {
   type GroupPosition,
   groupPositions,
@@ -89,7 +90,7 @@ export async function findLineage(
     ) => id),
     exports: new Map(
       groups.filter(({ positions }) =>
-        positions.some(({ metadata }) => metadata.startsWith("kq-export-"))
+        positions.some(({ metadata }) => metadata.startsWith(EXPORT_METADATA))
       ).map(({ name, positions }) => [name, positions]),
     ),
     gap: gap === null

@@ -28,7 +28,8 @@ export interface Request {
   } | null;
   /** Whether a derived topic must stay as it is. */
   readonly isExcluded: (topic: string) => boolean;
-  newSearch(): RecordSearch;
+  /** @param stopsAtUnread Whether a record that it cannot compare is an error. */
+  newSearch(stopsAtUnread?: boolean): RecordSearch;
 }
 
 /** Applies `onMatch` to each record that passes a filter. */
