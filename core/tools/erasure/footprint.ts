@@ -1,7 +1,8 @@
 // Recognizes what an application has made of the selected records, in topics whose format is its own. Pure.
 //
 //   by key    the key, inside any window, is the customer: all its records belong to her
-//   as a copy the record has a selected record's timestamp, and its key or its value too
+//   as a copy the record has a selected record's timestamp, and its key or its value too; or it names
+//             the customer, and has the longest text of a selected record
 
 import { Buffer } from "node:buffer";
 import {
@@ -68,8 +69,8 @@ export class Footprint {
   /** Each is a timestamp, with a key or with a value's checksum. */
   readonly #timedKeys = new Set<string>();
   readonly #timedValues = new Set<string>();
-  /** Each is a timestamp, with the checksum of the longest JSON string in a value. */
-  readonly #timedTexts = new Set<string>();
+  /** The `#textId` of the longest JSON string in each value. */
+  readonly #texts = new Set<string>();
   #isSourceKey: boolean;
 
   constructor(identity: Identity | null) {
@@ -106,7 +107,7 @@ export class Footprint {
       this.#timedValues.add(`${timestampMs} ${crc32c(value)}`);
     }
     const [text] = textsIn(value).sort((a, b) => b.length - a.length);
-    if (text !== undefined) this.#timedTexts.add(timedText(timestampMs, text));
+    if (text !== undefined) this.#texts.add(this.#textId(timestampMs, text));
     if (key === null) return;
     this.#timedKeys.add(`${timestampMs} ${decodeLatin1(key)}`);
     if (this.#identity?.isKey) this.addKey(key);
@@ -137,26 +138,34 @@ export class Footprint {
    */
   hasCopy(record: Compared, isTable: boolean): boolean {
     const { timestampMs, key, value } = record;
-    if (value === null || !this.#timestamps.has(timestampMs)) return false;
-    const hasValue = this.#timedValues.has(`${timestampMs} ${crc32c(value)}`);
-    const hasKey = key !== null &&
-      keysWithin(key).some((inner) =>
-        this.#timedKeys.has(`${timestampMs} ${decodeLatin1(inner)}`)
-      );
-    if (hasKey) return hasValue || this.#isMentionedIn(value);
-    if (isTable || this.#identity === null) return false;
-    if (hasValue) return Buffer.from(value).includes(this.#identity.text);
-    return this.isNamedIn(record) ||
-      this.#isMentionedIn(value) &&
-        textsIn(value).some((text) =>
-          this.#timedTexts.has(timedText(timestampMs, text))
+    if (value === null) return false;
+    if (this.#timestamps.has(timestampMs)) {
+      const hasValue = this.#timedValues.has(`${timestampMs} ${crc32c(value)}`);
+      const hasKey = key !== null &&
+        keysWithin(key).some((inner) =>
+          this.#timedKeys.has(`${timestampMs} ${decodeLatin1(inner)}`)
         );
+      if (hasKey) return hasValue || this.#isMentionedIn(value);
+      if (isTable || this.#identity === null) return false;
+      if (hasValue) return Buffer.from(value).includes(this.#identity.text);
+      if (this.isNamedIn(record)) return true;
+    }
+    return !isTable && this.#isMentionedIn(value) &&
+      textsIn(value).some((text) =>
+        this.#texts.has(this.#textId(timestampMs, text))
+      );
   }
 
   /** Whether a value has the identity as a JSON string. A number could be anything. */
   isNamedIn({ value }: Compared): boolean {
     return value !== null && this.#identity !== null &&
       !isNumeric(this.#identity.text) && this.#isMentionedIn(value);
+  }
+
+  /** The result of a join has the later of two timestamps. A number is too common to count without the time. */
+  #textId(timestampMs: number, text: string): string {
+    const isNumber = isNumeric(this.#identity?.text ?? "");
+    return `${isNumber ? timestampMs : ""} ${crc32c(encodeLatin1(text))}`;
   }
 
   #isMentionedIn(value: Uint8Array): boolean {
@@ -170,10 +179,6 @@ function textsIn(value: Uint8Array | null): string[] {
   return decodeLatin1(value).matchAll(/("(?:[^"\\]|\\.)*")\s*(:?)/g)
     .filter(([, text, colon]) => colon === "" && text.length >= TEXT_LENGTH_MIN)
     .map(([, text]) => text).toArray();
-}
-
-function timedText(timestampMs: number, text: string): string {
-  return `${timestampMs} ${crc32c(encodeLatin1(text))}`;
 }
 
 function latin1Of(text: string): string {
