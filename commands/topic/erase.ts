@@ -157,9 +157,9 @@ export default command({
       ? []
       : [`key == ${JSON.stringify(flags.key)}`];
     const where = [...ofKey, ...flags.where], nowMs = clock.wallMs();
-    const newSearch = (stopsAtUnread = true) =>
+    const newSearch = (isStrict = true) =>
       new RecordSearch(
-        { ...flags, where, isStrict: true, stopsAtUnread },
+        { ...flags, where, isStrict },
         nowMs,
         contents,
       );

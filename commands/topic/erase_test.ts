@@ -601,6 +601,10 @@ test("it does not warn of backups that cannot have the records", async (world) =
   await world.kq("backup create --to /later");
   const { stderr } = await world.attempt(ERASE);
   deepEqual(stderr.match(/(?<=backups in )\S+/g), ["/later"]);
+  match((await world.attempt(ERASE)).stderr, /backups in \/later/);
+  await world.kq("backup create --to /later");
+  await world.kq("backup prune --from /later --keep-last 1 --yes");
+  doesNotMatch((await world.attempt(ERASE)).stderr, /backups in/);
 });
 
 Deno.test("it names a running mirror, which reports no loss before or after its own erasure", () =>

@@ -9,6 +9,7 @@ import type { Repository } from "../backup/format/repository.ts";
 import { withLocation } from "../backup/location.ts";
 import { bestEffort } from "../change/best_effort.ts";
 import type { CommandContext } from "../cli/command.ts";
+import { mayBeSameTopic } from "../transfer/topic_identity.ts";
 import type { TopicErasure } from "./topic_erasure.ts";
 
 /** `earlier` is a deleted topic of the same name, whose last backup pruning keeps. */
@@ -39,7 +40,7 @@ export async function inBackups(
     // A backup that is kept for any deleted topic has the records of all other topics too.
     const forgets = finding === "earlier" && ".*";
     return `the backups in ${url} ${state} the records; afterwards, replace them with ${
-      commandLine({ command: "backup create", flags: { to: url, full: true } })
+      commandLine({ command: "backup create", flags: { to: url } })
     } && ${
       commandLine({
         command: "backup prune",
@@ -62,7 +63,7 @@ async function search(
     for (const stored of (await repository.readManifest(id)).topics) {
       const erasure = topics.find(({ topic }) => topic === stored.name);
       if (erasure === undefined) continue;
-      if (stored.topicId !== erasure.topicId) return "earlier";
+      if (!mayBeSameTopic(stored.topicId, erasure.topicId!)) return "earlier";
       if (mayHave(stored, erasure)) finding = "current";
     }
   }
@@ -70,7 +71,8 @@ async function search(
 }
 
 function mayHave({ partitions }: TopicState, erasure: TopicErasure): boolean {
-  return partitions.some(({ startOffset: start, endOffset: end }, partition) =>
-    erasure.mayBeIn(partition, { start, end })
-  );
+  return partitions.some((
+    { startOffset: start, endOffset: end, erasureEpochs },
+    partition,
+  ) => erasure.mayBeIn(partition, { start, end }, erasureEpochs));
 }

@@ -28,8 +28,8 @@ export interface Request {
   } | null;
   /** Whether a derived topic must stay as it is. */
   readonly isExcluded: (topic: string) => boolean;
-  /** @param stopsAtUnread Whether a record that it cannot compare is an error. */
-  newSearch(stopsAtUnread?: boolean): RecordSearch;
+  /** @param isStrict Whether a record that it cannot compare is an error. */
+  newSearch(isStrict?: boolean): RecordSearch;
 }
 
 /** Applies `onMatch` to each record that passes a filter. */

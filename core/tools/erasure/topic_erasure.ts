@@ -26,6 +26,11 @@ import {
   eraseRecordsResponse,
 } from "../../platform/wire/kafka/messages/erasure.ts";
 import type { Infer } from "../../platform/wire/kafka/schema.ts";
+import {
+  type ErasureEpochs,
+  LogErasures,
+  overlaps,
+} from "../backup/format/erasure_epochs.ts";
 import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import type { RecordFilter } from "../copy/copy_source.ts";
@@ -102,22 +107,21 @@ export class TopicErasure {
    * Whether a copy of some offsets may have records that the selection matches. The search has not
    * seen what retention, compaction or an earlier erasure has removed.
    *
-   * @param epoch The partition's erasure epoch when the copy was made.
+   * @param epochs The partition's erasure epochs when the copy was made.
    */
-  mayBeIn(partition: number, copied: Span, epoch = 0): boolean {
+  mayBeIn(partition: number, copied: Span, epochs?: ErasureEpochs): boolean {
     const search = this.searches.find((each) => each.partition === partition);
     if (search === undefined) return false;
     const { offsets } = this.#selection;
     const start = Math.max(copied.start, offsets.start);
     const end = Math.min(copied.end, offsets.end);
     if (start >= end) return false;
-    return start < this.#spans.get(partition)!.start ||
-      this.#isCompacted && search.matches.size > 0 ||
-      search.keptTombstoneCount > 0 &&
-        this.#earlier.epochOf(this.topicId!, partition) === 0 ||
+    const earlier = new LogErasures(this.#earlier, this.topicId!, partition);
+    const hasOlderValues = this.#isCompacted && search.matches.size > 0 ||
+      search.keptTombstoneCount > 0 && !earlier.haveChanged();
+    return start < this.#spans.get(partition)!.start || hasOlderValues ||
       search.matches.keys().some((at) => at >= start && at < end) ||
-      this.#earlier.erasedSince(this.topicId!, partition, epoch)
-        .some((span) => span.start < end && span.end > start);
+      overlaps(earlier.spansSince(epochs), start, end);
   }
 
   /**
