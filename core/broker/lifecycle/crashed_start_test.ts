@@ -6,6 +6,10 @@ import { LARGE_BYTES } from "../../log/journal/journal_rules.ts";
 import { JOURNAL_FILES } from "../../log/journal/journal_names.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { sleep } from "../../platform/host/host.ts";
+import {
+  txnOffsetCommitRequest,
+  txnOffsetCommitResponse,
+} from "../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import type { PartitionImage } from "../../replication/metadata/cluster_image.ts";
 import {
   batchOf,
@@ -19,6 +23,10 @@ import {
 } from "../../testing/fixtures/broker_world.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
+import {
+  NEWER_PRODUCE,
+  TestProducer,
+} from "../../testing/test_transactions.ts";
 
 const DIRECTORY = "/data/logs";
 const RECORD_COUNT = 5;
@@ -129,6 +137,50 @@ Deno.test("a group never gets an offset in the tail that a power cut took", () =
     deepEqual(lossesOf(after), [
       `Group "ahead" had committed offset 7 of t-0, but the log ended at 5 after recovery, so its offset was moved back to 5. Only records with acks=1 or acks=0 are lost`,
     ]);
+    return after;
+  }));
+
+Deno.test("an offset in the lost tail moves back if a transaction commits it after the power cut", () =>
+  withSoleBroker(async (sim, before) => {
+    const settings = { "bootstrap.servers": "127.0.0.1:9092" };
+    await createAdmin(sim.host, settings).alterGroupOffsets("g", [{
+      ...T0,
+      offset: 2,
+    }]);
+    const producer = await TestProducer.begin(before, "x", NEWER_PRODUCE);
+    const { errorCode } = (await (await before.connect()).call(
+      [txnOffsetCommitRequest, txnOffsetCommitResponse],
+      5,
+      {
+        transactionalId: "x",
+        groupId: "g",
+        producerId: producer.producerId,
+        producerEpoch: producer.producerEpoch,
+        topics: [{
+          name: "t",
+          partitions: [{
+            partitionIndex: 0,
+            committedOffset: 9,
+            committedMetadata: "",
+          }],
+        }],
+      },
+    )).topics[0].partitions[0];
+    equal(errorCode, 0);
+    await sleep(sim.host.clock, 10);
+    sim.crash("power", "lost");
+    sim.restart();
+    const after = await TestBroker.start(sim.host);
+    await sleep(sim.host.clock, 20_000);
+    await producer.reconnect(after);
+    equal(await producer.end(true), 0);
+    const admin = createAdmin(sim.host, settings);
+    const [{ value }] = await admin.listGroupOffsets([{
+      group: "g",
+      partitions: [T0],
+    }]);
+    deepEqual(value?.map(({ offset }) => offset), [RECORD_COUNT]);
+    admin.close();
     return after;
   }));
 

@@ -3,7 +3,7 @@
 // A truncation reaches the journal a moment after the segment. So a killed process can leave
 // newer records where the journal still has the truncated ones, and the newer records stay.
 
-import { bytesEqual, concatBytes } from "../../platform/base/bytes.ts";
+import { bytesEqual } from "../../platform/base/bytes.ts";
 import type { Disk, File } from "../../platform/host/host.ts";
 import {
   batchBaseOffset,
@@ -54,13 +54,17 @@ export function* compareJournal(
   isTrusted: boolean,
 ): Generator<Comparison> {
   const logs = new Map<string, Progress>();
+  let memory = new Uint8Array(0);
   for (const range of ranges) {
+    if (memory.length < 2 * range.sizeBytes) {
+      memory = new Uint8Array(2 * range.sizeBytes);
+    }
     const { name, path } = range;
     const log = logs.get(name) ?? { path, position: 0, final: null };
     logs.set(name, log);
     if (log.path !== path) Object.assign(log, { path, position: 0 });
     const comparison = log.final === null
-      ? compareRange(disk, range, log.position, isTrusted)
+      ? compareRange(disk, range, log.position, isTrusted, memory)
       : { range, need: log.final, from: 0 };
     const { need } = comparison;
     if (need === "stranded" || need === "superseded") {
@@ -71,12 +75,16 @@ export function* compareJournal(
   }
 }
 
-/** @param knownPosition See `Progress.position`. */
+/**
+ * @param knownPosition See `Progress.position`.
+ * @param memory Twice the range's size. A full journal would otherwise allocate half a gigabyte.
+ */
 function compareRange(
   disk: Disk,
   range: SegmentRange,
   knownPosition: number,
   isTrusted: boolean,
+  memory: Uint8Array,
 ): Omit<Comparison, "need"> & { readonly need: Need | "superseded" } {
   const sizeBytes = range.hasFolder
     ? disk.stat(range.path)?.sizeBytes
@@ -88,13 +96,18 @@ function compareRange(
   }
   const file = disk.open(range.path, "read");
   try {
-    const found = new Uint8Array(range.sizeBytes);
+    const bytes = memory.subarray(0, range.sizeBytes);
+    const found = memory.subarray(range.sizeBytes, 2 * range.sizeBytes);
     const held = found.subarray(0, file.readAt(found, range.position));
-    const equalBytes = equalLength(range.parts, held);
+    let at = 0;
+    for (const part of range.parts) {
+      bytes.set(part, at);
+      at += part.length;
+    }
+    const equalBytes = equalLength(bytes, held);
     if (equalBytes === range.sizeBytes) {
       return { range, need: "present", from: equalBytes };
     }
-    const bytes = concatBytes(range.parts);
     let from = 0;
     while (from + batchSize(bytes, from) <= equalBytes) {
       from += batchSize(bytes, from);
@@ -121,16 +134,16 @@ function compareRange(
   }
 }
 
-/** How many bytes of `parts` are equal to the beginning of `found`. */
-function equalLength(parts: readonly Uint8Array[], found: Uint8Array): number {
+/** How many bytes of `found` are equal to those of `bytes`, which is not shorter. */
+function equalLength(bytes: Uint8Array, found: Uint8Array): number {
+  const [own, other] = [bytes, found].map((each) =>
+    new DataView(each.buffer, each.byteOffset, found.length)
+  );
   let at = 0;
-  for (const part of parts) {
-    const count = Math.min(part.length, found.length - at);
-    let index = 0;
-    while (index < count && part[index] === found[at + index]) index++;
-    at += index;
-    if (index < part.length) break;
+  while (at + 4 <= found.length && own.getInt32(at) === other.getInt32(at)) {
+    at += 4;
   }
+  while (at < found.length && bytes[at] === found[at]) at++;
   return at;
 }
 

@@ -36,8 +36,8 @@ import { keptBytes, type Limit, liveRounds } from "./replay_plan.ts";
 /** The folder of a log that a broker has deleted or set aside. */
 const RENAMED = /\.[0-9a-f]{32}-(delete|stray)$/;
 const CHUNK_BYTES = 4 * MIB;
-/** Appends are merged within this much of the journal, so that a replay needs few writes. */
-const STEP_BYTES = 16 * MIB;
+/** Appends are merged within this much of the journal, so that a replay needs few calls. */
+const STEP_BYTES = 64 * MIB;
 
 /** Adjacent appends to one segment. */
 export interface SegmentRange {
@@ -58,6 +58,9 @@ export interface SegmentRange {
 interface FoundRound extends RoundHeader {
   readonly file: ChunkedFile;
   readonly position: number;
+  /** Whether an entry voids earlier ones. */
+  readonly hasLimits: boolean;
+  readonly entryCount: number;
 }
 
 /** What is known of the log with one label. */
@@ -206,6 +209,10 @@ export class JournalReader implements Disposable {
     const limits = new Map<string, Limit[]>();
     let number = 0;
     for (const round of this.#rounds) {
+      if (!round.hasLimits) {
+        number += round.entryCount;
+        continue;
+      }
       for (const { kind, label, baseOffset, position } of entriesOf(round)) {
         number++;
         if (kind === EntryKind.APPEND) continue;
@@ -261,7 +268,12 @@ function intactRounds(file: ChunkedFile, salt: Uint8Array): FoundRound[] {
     const isRound = header !== null &&
       position + header.sizeBytes <= file.sizeBytes &&
       isIntact(file.bytesAt(position, header.sizeBytes));
-    if (isRound) rounds.push({ ...header, file, position });
+    if (isRound) {
+      const entries = decodeEntries(file.bytesAt(position, header.sizeBytes));
+      const hasLimits = entries.some(({ kind }) => kind !== EntryKind.APPEND);
+      const entryCount = entries.length;
+      rounds.push({ ...header, file, position, hasLimits, entryCount });
+    }
     position += isRound ? paddedBytes(header.sizeBytes) : BLOCK_BYTES;
   }
   return rounds;
