@@ -4,7 +4,6 @@
 //   as a copy the record has a selected record's timestamp, and its key or its value too; or it names
 //             the customer, and has the longest text of a selected record
 
-import { Buffer } from "node:buffer";
 import {
   decodeLatin1,
   encodeLatin1,
