@@ -141,14 +141,24 @@ Deno.test("a group never gets an offset in the tail that a power cut took", () =
   }));
 
 Deno.test("an offset in the lost tail moves back if a transaction commits it after the power cut", () =>
-  withSoleBroker(async (sim, before) => {
-    const settings = { "bootstrap.servers": "127.0.0.1:9092" };
-    await createAdmin(sim.host, settings).alterGroupOffsets("g", [{
-      ...T0,
-      offset: 2,
-    }]);
-    const producer = await TestProducer.begin(before, "x", NEWER_PRODUCE);
-    const { errorCode } = (await (await before.connect()).call(
+  withBrokers(2, async (world) => {
+    const { host } = world.zk;
+    const coordinator = world.broker(1);
+    for (
+      const [name, id] of [["t", 2], ["__consumer_offsets", 1], [
+        "__transaction_state",
+        1,
+      ]] as const
+    ) {
+      await coordinator.broker.cluster.createTopic({
+        name,
+        assignments: new Map([[0, [id]]]),
+      });
+    }
+    await sleep(host.clock, 1000);
+    await produce(world.broker(2), world.zk);
+    const producer = await TestProducer.begin(coordinator, "x", NEWER_PRODUCE);
+    const { topics } = await (await coordinator.connect()).call(
       [txnOffsetCommitRequest, txnOffsetCommitResponse],
       5,
       {
@@ -165,23 +175,21 @@ Deno.test("an offset in the lost tail moves back if a transaction commits it aft
           }],
         }],
       },
-    )).topics[0].partitions[0];
-    equal(errorCode, 0);
-    await sleep(sim.host.clock, 10);
-    sim.crash("power", "lost");
-    sim.restart();
-    const after = await TestBroker.start(sim.host);
-    await sleep(sim.host.clock, 20_000);
-    await producer.reconnect(after);
+    );
+    equal(topics[0].partitions[0].errorCode, 0);
+    world.machines[1].crash("power", "lost");
+    world.machines[1].restart();
+    await world.start(2);
+    await sleep(host.clock, 5000);
     equal(await producer.end(true), 0);
-    const admin = createAdmin(sim.host, settings);
+    await sleep(host.clock, 5000);
+    const admin = createAdmin(host, { "bootstrap.servers": world.bootstrap });
     const [{ value }] = await admin.listGroupOffsets([{
       group: "g",
       partitions: [T0],
     }]);
     deepEqual(value?.map(({ offset }) => offset), [RECORD_COUNT]);
     admin.close();
-    return after;
   }));
 
 Deno.test("a single broker reports that its journal is missing after a crash", () =>
