@@ -61,6 +61,7 @@ const CONDITIONAL_ADVICE: Readonly<Record<string, readonly string[]>> = {
   "name_patterns.ts": ["--regex"],
   "offset_changes.ts": ["--allow-partial", "--share"],
   "read_plan.ts": ["--group"],
+  "repository.ts": ["--key-file"],
   "schema_lookups.ts": ["--schema"],
   "share_group_setup.ts": ["--discard"],
   "topics.ts": ["--backup"],

@@ -12,6 +12,7 @@ import {
   connectionFlags,
   dryRunFlags,
   type FlagValues,
+  listingFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
@@ -97,6 +98,7 @@ const FLAGS = {
     doc:
       "Continue even if no record has a field that --where names, or a derived topic is denied or matches only by a number",
   },
+  "allow-hidden": listingFlags["allow-hidden"],
   ...dryRunFlags,
   ...checkFlags,
   ...outputFlags,
