@@ -162,7 +162,7 @@ async function stopped(tab: Tab, broker: LoneBroker): Promise<void> {
   await tab.field("Move").selectOption("shift-by");
   await tab.submit("Preview", { Offsets: "1" });
   await tab.submit("Reset 1 offset");
-  await tab.sees("Reset offsets", "To undokq");
+  await tab.sees("Reset offsets", /To undo(?! the)/);
   await broker.stop();
   await seesLater(tab, "Offsets and members", "is not responding", REST_MS);
   await tab.submit("Undo");

@@ -204,7 +204,7 @@ async function skipOneRecord(tab: Tab, shop: Shop) {
   await tab.submit("Preview", { Partition: "1" });
   await tab.sees("Reset offsets", "skips 1 record");
   await tab.submit("Reset 1 offset");
-  await tab.sees("Reset offsets", "To undokq");
+  await tab.sees("Reset offsets", /To undo(?! the)/);
   equal(
     await shop.kq("offset export billing"),
     before.replace("orders,1,90", "orders,1,91"),
@@ -231,7 +231,7 @@ async function skipAfterMarker(tab: Tab, shop: Shop) {
     await tab.submit("Preview", { Partition: "0" });
     await tab.sees("Reset offsets", value, "skips 1 record");
     await tab.submit("Reset 1 offset");
-    await tab.sees("Reset offsets", "To undokq");
+    await tab.sees("Reset offsets", /To undo(?! the)/);
     equal(await shop.kq("offset export books"), `ledger,0,${offset}\n`);
   }
   await tab.submit("Preview");

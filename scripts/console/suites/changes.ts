@@ -34,7 +34,7 @@ export async function agedSkip({ tab, other, kq }: Scene): Promise<void> {
     await each.sees("Reset offsets", "orders056skips 1 record");
   }
   await other.submit("Reset 1 offset");
-  await other.sees("Reset offsets", "To undokq");
+  await other.sees("Reset offsets", /To undo(?! the)/);
   await kq("offset seek billing orders:0 1500 --execute");
   await button(tab, "Reset 1 offset").dblclick({ delay: 300 });
   await tab.sees("Reset offsets", OUTDATED, "orders015001501skips 1 record");
@@ -61,7 +61,7 @@ async function undoWithMembers(
   await tab.go("groups?name=stats");
   await tab.submit("Preview");
   await tab.submit("Reset 1 offset");
-  await tab.sees("Reset offsets", "To undokq");
+  await tab.sees("Reset offsets", /To undo(?! the)/);
   // It joins, and commits nothing.
   const stop = startApplication(denoHost(), "uncommitted", {
     "bootstrap.servers": broker.address,

@@ -62,7 +62,7 @@ async function busyGroup({ tab, kq, broker }: LoneScene): Promise<void> {
     await button(tab, "Reset, wherever the group is").waitFor();
     await commitsMore();
     await tab.submit("Reset, wherever the group is");
-    await tab.sees(card, "done", "To undokq");
+    await tab.sees(card, "done", /To undo(?! the)/);
     await commitsMore();
     equal(firstRecordCount, 2);
     await tab.submit("Undo");
@@ -104,7 +104,7 @@ async function lostCoordinator(
     await other.submit("Preview", { Offset: "20260501" });
     await other.sees("Reset offsets", "--to-offset 20260501 ");
     await other.submit("Reset 1 offset");
-    await other.sees("Reset offsets", "To undokq");
+    await other.sees("Reset offsets", /To undo(?! the)/);
     await broker.stop();
     await other.card("Offsets and members").getByRole("alert").waitFor()
       .finally(() => broker.start());
@@ -356,7 +356,7 @@ async function keyboardAlone({ tab, kq }: Scene): Promise<void> {
   await use(link("typists"));
   await use(button(tab, "Preview"));
   await use(button(tab, "Reset 1 offset"));
-  await tab.sees("Reset offsets", "To undokq");
+  await tab.sees("Reset offsets", /To undo(?! the)/);
   equal(await kq("offset export typists"), "keys,0,0\n");
   await use(button(tab, "Undo"));
   await tab.sees("Reset offsets", "undone");

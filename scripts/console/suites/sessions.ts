@@ -96,7 +96,7 @@ async function lastAcl({ tab, kq }: Scene): Promise<void> {
   await logIn(tab, "ops");
   await tab.go("access");
   await tab.submit("Add ACL", { Principal: "guest", "Resource name": "wiki" });
-  await tab.sees(card, "To undokq");
+  await tab.sees(card, /To undo(?! the)/);
   await tab.field("Change").selectOption("remove");
   await tab.field("ACL operation").selectOption("read");
   await tab.submit("Remove ACL");
