@@ -2,12 +2,12 @@
 //
 // To add a break:
 //
-// 1. Add a row to "What you must do" in the first section of CHANGELOG.md.
+// 1. Add an entry to "What you must do" in the first section of CHANGELOG.md.
 // 2. Run the comparisons. Each prints its differences as lines that start with their kind.
 //      interface:, data:   scripts/test --no-check scripts/released/released_test.ts
 //      program NAME:       scripts/test --no-check scripts/released/programs_test.ts --filter ": NAME"
 //      types:              scripts/deno run -A scripts/released/declarations/check.ts
-// 3. Add a row here: some words of the changelog's row, and then the differences that it explains.
+// 3. Add a row here: some words of the changelog's entry, and then the differences that it explains.
 //    A string allows the lines that start with it, and a regular expression the lines that it
 //    matches. Only a string that starts with `data: ` can allow a difference in stored data.
 //
