@@ -233,6 +233,11 @@ Deno.test("flags name and type the columns, and all files get the same types", (
         /looks like a row.*--columns/,
       ],
       ["{}", "-i jsonl --columns a", /need -i csv/],
+      ["x\nNaN\n-inf\n1\n", "-i csv --column-type x=number", [
+        '{"x":"NaN"}',
+        '{"x":"-Infinity"}',
+        '{"x":1}',
+      ]],
     ]);
     match(
       (await load("ann,london\nbob,paris\n", "-i csv")).stderr,
@@ -257,6 +262,51 @@ Deno.test("flags name and type the columns, and all files get the same types", (
       /3.jsonl.parquet has \w+ where the files before it have \w+.*nothing was sent/,
     );
     equal(mixed.exitCode, 1);
+  }));
+
+Deno.test("the first row of a file without a header is not lost", () =>
+  withLoader(({ load, save }) => {
+    const asks = /looks like a row.*--columns/;
+    const first = save("part-1.csv", "name,city\nann,london\n");
+    return check(load, [
+      ["ann,1,01234\nbob,2,94105\n", "-i csv", asks],
+      ["ann,1,\nbob,2,7.5\n", "-i csv", asks],
+      ["1,SW1A\n2,94105\n", "-i csv", asks],
+      ["ann,true\nbob,false\n", "-i csv", asks],
+      ["ann,,2027-01-05\nbob,2,2027-01-06\n", "-i csv", asks],
+      ["ann\t\\N\nbob\tparis\n", "-i tsv", asks],
+      ["bob,paris\neve,rome\n", `${first} -i csv`, asks],
+      ["id,2026\n1,5\n", "-i csv", ['{"id":1,"2026":5}']],
+      [",name\n0,ann\n", "-i csv", ['{"COLUMN_1":0,"name":"ann"}']],
+      ["city,2027-01-05\nrome,5\n", "-i csv", [
+        '{"city":"rome","2027-01-05":5}',
+      ]],
+    ]);
+  }));
+
+Deno.test("Avro takes the infinities and dates of pandas", () =>
+  withLoader(({ load, save }) => {
+    const schema = avro({ name: "x", type: "double" }, {
+      name: "day",
+      type: { type: "int", logicalType: "date" },
+    });
+    const flags = `--schema-id 1 --schema ${save("s.avsc", schema)}`;
+    const line = (day: string) => `{"x":1.5,"day":"${day}"}`;
+    return check(load, [
+      [
+        "x,day\ninf,1990-01-02\n-inf,1990-01-02 00:00:00+00:00\n",
+        `-i csv ${flags}`,
+        [
+          '{"x":"Infinity","day":"1990-01-02"}',
+          '{"x":"-Infinity","day":"1990-01-02"}',
+        ],
+      ],
+      [line("1990-01-02T00:00:00.000"), `-i jsonl ${flags}`, [
+        line("1990-01-02"),
+      ]],
+      [line("1990-01-02T00:00:01"), `-i jsonl ${flags}`, /expected a date/],
+      [line("1990-01-02T00:00:00+01"), `-i jsonl ${flags}`, /expected a date/],
+    ]);
   }));
 
 Deno.test("a row may have 4 MiB, or max.request.size", () =>

@@ -57,6 +57,12 @@ Deno.test("a dry run has the exit code of the load, and changes nothing", () =>
         1,
         /line 3: .*max.message.bytes/,
       ],
+      [
+        "new4 -i ndjson",
+        '{"partition":0,"value":"a"}\n{"partition":1,"value":"b"}\n',
+        1,
+        /line 2: topic new4 has no partition 1/,
+      ],
     ];
     const stateOf = async () => [
       (await kq(["topic", "list", "-o", "name"])).stdout,
@@ -75,8 +81,8 @@ Deno.test("a dry run has the exit code of the load, and changes nothing", () =>
         `${words}: ${dry.stderr} ${real.stderr}`,
       );
     }
-    // The large row has stopped the load before its first record.
-    doesNotMatch((await stateOf())[0], /new3/);
+    // The large row and the missing partition have stopped their loads before the first record.
+    doesNotMatch((await stateOf())[0], /new[34]/);
     equal(
       (await kq(["consume", "new2", "--until-end", "--decode", "value"]))
         .stdout,

@@ -64,3 +64,36 @@ Deno.test("lines of JSON do not go unencoded into a topic with a schema", () =>
     });
     match(stderr, /^1 record sent/);
   }));
+
+Deno.test("a topic's own records show its schemas to a user who cannot see _schemas", () =>
+  CommandCluster.run(async (cluster) => {
+    const line = '{"id":1}\n';
+    const schema =
+      '{"type":"record","name":"R","fields":[{"name":"id","type":"long"}]}';
+    for (const subject of ["t.both-key", "t.both-value", "t.value-value"]) {
+      await cluster.kq(`schema register ${subject} - --type AVRO`, schema);
+    }
+    for (const topic of ["t.both", "t.value", "t.plain"]) {
+      await cluster.kq(`topic create ${topic} -p 3 -c cleanup.policy=compact`);
+      await cluster.kq(`produce ${topic} -i jsonl --key-field id`, line);
+    }
+    await cluster.kq("acl add tenant read write --topic t. --prefix");
+    const cases: [flags: string, stderr: RegExp, count: number][] = [
+      ["t.both --key 1", /t.both-value.*may not read _schemas.*--yes/s, 1],
+      ["t.both --key 1 -Z", /t.both-key.*may not read _schemas/, 1],
+      ["t.value --key 1 -Z", /^1 record sent/, 2],
+      ["t.value --key 1 --encode none", /^1 record sent/, 3],
+      ["t.plain --key 1", /^1 record sent/, 2],
+    ];
+    for (const [flags, expected, count] of cases) {
+      const { stderr } = await cluster.attempt(`produce ${flags}`, {
+        user: "tenant",
+        stdin: line,
+      });
+      match(stderr, expected);
+      equal(
+        await cluster.kq(`consume ${flags.split(" ")[0]} --count`),
+        `${count}\n`,
+      );
+    }
+  }));

@@ -90,6 +90,67 @@ Deno.test("a key with a subject is encoded, however it is given", () =>
     deepEqual([bad.exitCode, plain.exitCode], [1, 1]);
   }));
 
+Deno.test("a field that the value's schema lacks goes only into the key or the timestamp", () =>
+  CommandCluster.run(async (cluster) => {
+    const cases: [type: string, key: string, value: string][] = [
+      ["AVRO", record("K", { id: "long" }), record("V", { city: "string" })],
+      [
+        "PROTOBUF",
+        'syntax = "proto3"; message K { int32 id = 1; }',
+        'syntax = "proto3"; message V { string city = 1; }',
+      ],
+      [
+        "JSON",
+        '{"type":"object","properties":{"id":{"type":"integer"}}}',
+        '{"type":"object","properties":{"city":{"type":"string"}},"additionalProperties":false}',
+      ],
+    ];
+    const at = "2001-01-01T00:00:00Z";
+    for (const [index, [type, key, value]] of cases.entries()) {
+      const t = `t${index}`, produce = `produce ${t} --key-field id`;
+      await cluster.kq(`topic create ${t} -p 1 -c cleanup.policy=compact`);
+      await cluster.kq(`schema register ${t}-key - --type ${type}`, key);
+      await cluster.kq(`schema register ${t}-value - --type ${type}`, value);
+      await cluster.kq(`${produce} -i csv`, CSV);
+      await cluster.kq(`${produce} -i jsonl`, '{ "city":"Oslo" , "id": 42 }');
+      await cluster.kq(
+        `${produce} -i csv --timestamp-field at`,
+        `id,city,at\n42,Oslo,${at}\n`,
+      );
+      const consume = `consume ${t} --until-end --decode both`;
+      equal(
+        await cluster.kq(`${consume} -f %k%v`),
+        '{"id":42}{"city":"Oslo"}'.repeat(3),
+      );
+      equal(await cluster.kq(`${consume} -s 2 -f %d`), `${Date.parse(at)}`);
+      const other = await cluster.attempt(`${produce} -i csv`, {
+        stdin: "id,city,zip\n42,Oslo,1\n",
+      });
+      match(other.stderr, /the value does not match.*zip.*nothing was sent/);
+    }
+  }));
+
+Deno.test("a tombstone with a text key asks before it misses a number key", () =>
+  CommandCluster.run(async (cluster) => {
+    for (const topic of ["numbers", "texts"]) {
+      await cluster.kq(`topic create ${topic} -p 1 -c cleanup.policy=compact`);
+    }
+    await cluster.kq("produce numbers -k : --key-type long", "42:a\n");
+    await cluster.kq("produce texts -k :", "42:a\n");
+    const { exitCode, stderr } = await cluster.attempt(
+      "produce numbers --key 42 -Z",
+    );
+    match(stderr, /keys of numbers are not text; pass --key-type/);
+    equal(exitCode, 1);
+    await cluster.kq("produce numbers --key 42 -Z --key-type long");
+    await cluster.kq("produce numbers --key 42 -Z --key-type text");
+    await cluster.kq("produce texts --key 42 -Z");
+    equal(
+      await cluster.kq("consume numbers -s 1 --until-end -f %k{hex},"),
+      "000000000000002a,3432,",
+    );
+  }));
+
 Deno.test("--key-type and --value-type write Java's numbers", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.kq("topic create t -p 1");

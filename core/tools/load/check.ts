@@ -11,6 +11,7 @@ import {
   encodeHeaderKeys,
   recordBodySize,
 } from "../../platform/record/record.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { schemaIdOf } from "../../processing/schemas/framing.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
@@ -70,15 +71,30 @@ export async function checkFiles(
   }
 }
 
+/** The topic that the brokers would create. @throws {KafkaError} If they would not. */
+export async function newTopicFacts(
+  admin: Admin,
+  name: string,
+): Promise<TopicFacts> {
+  const [{ error, partitionCount, configs }] = await admin.createTopics([{
+    name,
+  }], { validateOnly: true });
+  if (error !== null) throw error;
+  return {
+    partitionCount: partitionCount > 0 ? partitionCount : Infinity,
+    entries: configs ?? [],
+  };
+}
+
 /** The load itself creates a missing topic, and reports a missing permission. */
 async function visibleFacts(admin: Admin, name: string): Promise<TopicFacts> {
   const unknown = { partitionCount: Infinity, entries: [] };
   const [{ error, partitions }] = await admin.describeTopics([name]);
   if (hasName(error, "UNKNOWN_TOPIC_OR_PARTITION")) {
-    const [created] = await ifAvailable(
-      admin.createTopics([{ name }], { validateOnly: true }),
-    );
-    return { ...unknown, entries: created?.configs ?? [] };
+    return await newTopicFacts(admin, name).catch((error) => {
+      if (error instanceof KafkaError) return unknown;
+      throw error;
+    });
   }
   if (error !== null) return unknown;
   const [described] = await ifAvailable(
@@ -159,7 +175,7 @@ export function recordCheck(
     if (partition >= partitionCount) {
       return `topic ${topic} has no partition ${partition}` +
         (target.partition === undefined
-          ? "; --partitioner key chooses the partitions again"
+          ? "; --partitioner key chooses the partitions again, or give the topic more partitions first"
           : "");
     }
     if (needsKey && key === null) {

@@ -25,7 +25,7 @@ export interface CsvJsonOptions {
   readonly ruleOf: (name: string) => CellRule;
   /** Whether `""` is an empty text, and not null. */
   readonly hasEmptyTexts: boolean;
-  /** A schema converts or rejects the text in a column of numbers, such as a time or `NaN`. */
+  /** A schema converts or rejects the text in a column of numbers, such as a time. */
   readonly hasSchema: boolean;
 }
 
@@ -155,7 +155,11 @@ function booleanJson(text: string): string | null {
   return TRUE.test(text) ? "true" : FALSE.test(text) ? "false" : null;
 }
 
+/** JSON has no NaN or infinity, so they become the texts that schemas accept and Parquet loads write. */
 function numberJson(text: string): string | null {
+  if (/^nan$/i.test(text)) return '"NaN"';
+  const sign = /^\+?(-?)inf(inity)?$/i.exec(text)?.[1];
+  if (sign !== undefined) return `"${sign}Infinity"`;
   const parts = /\d/.test(text) ? NUMBER.exec(text) : null;
   return parts && `${parts[1]}${parts[2] || "0"}${parts[3]}`;
 }

@@ -10,7 +10,11 @@ import {
   EmptyFileError,
   openCsv,
 } from "../../processing/sql/input/csv_file.ts";
-import { columnNames, inferCsv } from "../../processing/sql/input/infer_csv.ts";
+import {
+  columnNames,
+  inferCsv,
+  MISSING,
+} from "../../processing/sql/input/infer_csv.ts";
 import { isNumber } from "../../processing/values/sql_type.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
@@ -30,8 +34,8 @@ export type ReadCsv = (
   isChecked: boolean,
 ) => Rows<TopicRecord>;
 
-/** A date, an e-mail address or a boolean is rarely the name of a column. */
-const VALUE_LIKE = /^(\d{4}-\d\d-\d\d([T ].*)?|\S+@\S+\.\S+|true|false)$/i;
+/** A date, an e-mail address, a boolean or psql's null is rarely the name of a column. */
+const VALUE_LIKE = /^(\d{4}-\d\d-\d\d([T ].*)?|\S+@\S+\.\S+|true|false|\\N)$/i;
 
 /**
  * Reads the headers and, unless a schema or flags give the types, all rows.
@@ -191,6 +195,7 @@ class ColumnTypes {
   /** For each column with values, the first file that has each kind. */
   readonly #kinds = new Map<string, Map<CellKind, string>>();
   readonly #found: Harm[] = [];
+  #firstNames: readonly string[] | undefined;
   #owesHeaderNote = true;
 
   constructor(
@@ -283,37 +288,42 @@ class ColumnTypes {
       file,
       path,
       isHeaderData,
-      kinds.every((kind) => (kind ?? "text") === "text"),
+      kinds.every((kind, index) =>
+        (kind ?? "text") === "text" || MISSING.test(file.header[index].trim())
+      ),
     );
     return kinds;
   }
 
-  /** @param isAllText If so, nothing in the file distinguishes a header from a row. */
+  /** @param isUnproven If so, no column distinguishes the header from a row. */
   #checkHeader(
     { header }: CsvFile,
     path: string,
-    hasNumbers: boolean,
-    isAllText: boolean,
+    isHeaderData: boolean,
+    isUnproven: boolean,
   ): void {
     const { options } = this;
     if (options.columnNames !== undefined) return;
     // A flag that names a column shows that the user expects a header.
     const isExpected = options.columnTypes.size > 0 ||
       (options["key-field"] ?? options["timestamp-field"]) !== undefined;
+    const names = columnNames(header), firstNames = this.#firstNames ??= names;
+    // `split` leaves the header in the first part only.
+    const isLaterPart = names.length === firstNames.length &&
+      !names.some((name) => firstNames.includes(name));
     if (
-      hasNumbers ||
-      isAllText && !isExpected &&
-        header.some((cell) => VALUE_LIKE.test(cell.trim()))
+      isHeaderData || isUnproven && (isLaterPart ||
+          !isExpected && header.some((cell) => VALUE_LIKE.test(cell.trim())))
     ) {
       this.#found.push("take a row for the header");
       this.#note(
         `warning: ${path}: the first line names the fields, but looks like a row; if it is one, name the fields with --columns`,
       );
-    } else if (isAllText && !isExpected && this.#owesHeaderNote) {
+    } else if (isUnproven && !isExpected && this.#owesHeaderNote) {
       this.#owesHeaderNote = false;
       this.#note(
         `note: ${path}: the first line names the fields (${
-          nameList(columnNames(header))
+          nameList(names)
         }); for a file without a header, use --columns`,
       );
     }

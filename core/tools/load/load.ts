@@ -22,7 +22,7 @@ import { TransferProgress } from "../records/transfer_progress.ts";
 import { TopicContents } from "../registry/topic_contents.ts";
 import { hiddenTopicError } from "../topics/topic_partitions.ts";
 import { ExpiryCheck } from "./expiry.ts";
-import { maySeeSchemas, PlainJsonCheck } from "./plain_json.ts";
+import { mayHaveSubject, PlainJsonCheck } from "./plain_json.ts";
 import { type EncodeFlags, RecordEncoder } from "./record_encoder.ts";
 import { RecordSources, type SourceOptions } from "./record_source.ts";
 import { type CsvFlags, isRowFormat } from "./row_formats.ts";
@@ -111,7 +111,11 @@ export async function load(
   const checks = new Checks(
     new ExpiryCheck(context, config, flags),
     new PlainJsonCheck(context, config, flags, contents, plainSides),
-    new TombstoneCheck(context, config, { ...flags, isSingleTombstone }),
+    new TombstoneCheck(context, config, {
+      ...flags,
+      isSingleTombstone,
+      hasKeyType: !plainSides.includes("key"),
+    }),
   );
   if (flags["dry-run"]) {
     if (flags.schema !== undefined && flags["schema-id"] === undefined) {
@@ -194,7 +198,7 @@ async function sidesToLookUp(
   if (isRowFormat(flags.input)) return hasKeys ? ["value", "key"] : ["value"];
   const isLookedUp = hasKeys && (declared.value === "schema" ||
     flags.tombstone && flags.input !== "kcat" && !flags.exact &&
-      await maySeeSchemas(context, config, flags["schema-registry"]));
+      await mayHaveSubject(context, config, flags, "key"));
   return isLookedUp ? ["key"] : [];
 }
 

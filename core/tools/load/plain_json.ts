@@ -1,6 +1,8 @@
 // Stops lines or ndjson before their first value that is JSON or blank, if the topic has a schema.
-// Sending lines needs only Write, so a user who cannot see the schemas is not stopped.
+// Sending lines needs only Write, so a user who cannot see the schemas is stopped only if the topic's
+// own records have schema ids.
 
+import { undeclaredSchemaId } from "../../processing/schemas/framing.ts";
 import { SCHEMAS_TOPIC } from "../../processing/schemas/registry/registry.ts";
 import { deniedTopics } from "../access/permissions.ts";
 import { BEFORE_CHANGE, notChecked } from "../cli/check_result.ts";
@@ -103,10 +105,9 @@ export class PlainJsonCheck {
     const { context, config, flags, contents } = this;
     const found: Side[] = [];
     for (
-      const side
-        of await maySeeSchemas(context, config, flags["schema-registry"])
-          ? sides
-          : []
+      const side of await mayHaveSubject(context, config, flags, "value")
+        ? sides
+        : []
     ) {
       if (await contents.of(flags.topic, side) !== null) found.push(side);
     }
@@ -114,21 +115,33 @@ export class PlainJsonCheck {
   }
 }
 
-/** Whether there is a registry that the user may read. */
-export async function maySeeSchemas(
+/**
+ * Whether a subject is worth looking up: the user may read a registry, or ACLs may hide one whose
+ * ids are in the topic's records. In that case, the lookup fails and names the flags to add.
+ */
+export async function mayHaveSubject(
   context: CommandContext,
   config: Map<string, string>,
-  registryUrl: string | undefined,
+  { topic, "schema-registry": url }: Pick<
+    CheckFlags,
+    "topic" | "schema-registry"
+  >,
+  side: Side,
 ): Promise<boolean> {
-  // A request that names a hidden topic would cause a denial in the broker's log. A listing does not.
-  return commandRegistryUrls(context, registryUrl, config) !== null ||
-    await withAdminOf(
-      context,
-      config,
-      async (admin) =>
-        (await admin.listTopics({ includeInternal: true })).some(({ name }) =>
-          name === SCHEMAS_TOPIC
-        ) &&
-        (await deniedTopics(admin, "Read", [SCHEMAS_TOPIC])).size === 0,
+  if (commandRegistryUrls(context, url, config) !== null) return true;
+  return await withAdminOf(context, config, async (admin) => {
+    // A request that names a hidden topic would cause a denial in the broker's log. A listing does not.
+    const topics = await admin.listTopics({ includeInternal: true });
+    if (topics.some(({ name }) => name === SCHEMAS_TOPIC)) {
+      const denied = await deniedTopics(admin, "Read", [SCHEMAS_TOPIC]);
+      if (denied.size === 0) return true;
+    } else if (/^(plaintext)?$/i.test(config.get("security.protocol") ?? "")) {
+      // Without authentication, the topic is missing rather than hidden.
+      return false;
+    }
+    const { newestRecords } = await import("./newest_records.ts");
+    return (await newestRecords(admin, topic)).some((record) =>
+      undeclaredSchemaId(record[side]) !== null
     );
+  });
 }

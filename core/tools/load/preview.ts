@@ -18,7 +18,12 @@ import { hasName } from "../inventory/read_errors.ts";
 import { configsToCheck } from "../topics/configs_to_check.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
 import { partitionsOf } from "../topics/topic_partitions.ts";
-import { checkSource, recordCheck, type TopicFacts } from "./check.ts";
+import {
+  checkSource,
+  newTopicFacts,
+  recordCheck,
+  type TopicFacts,
+} from "./check.ts";
 import type { RecordSources } from "./record_source.ts";
 import type { Checks, Target } from "./target.ts";
 
@@ -66,7 +71,7 @@ async function checkTopic(
   const isNew = hasName(error, "UNKNOWN_TOPIC_OR_PARTITION") &&
     await createsTopics(context, admin);
   const facts = isNew
-    ? await newTopic(admin, topic)
+    ? await newTopicFacts(admin, topic)
     : await existingTopic(context, admin, topic);
   await requireOnTopics(admin, "Write", [topic]);
   const id = config.get("transactional.id");
@@ -101,17 +106,6 @@ async function existingTopic(
     "whether the topic's configs reject a record",
   );
   return { partitionCount: length, entries: described?.entries ?? [] };
-}
-
-async function newTopic(admin: Admin, name: string): Promise<TopicFacts> {
-  const [{ error, partitionCount, configs }] = await admin.createTopics([{
-    name,
-  }], { validateOnly: true });
-  if (error !== null) throw error;
-  return {
-    partitionCount: partitionCount > 0 ? partitionCount : Infinity,
-    entries: configs ?? [],
-  };
 }
 
 /** If the setting cannot be read, Kafka's default applies. */

@@ -37,7 +37,7 @@ import {
 import type { ReadRows } from "./row_sources.ts";
 
 export interface SourceOptions
-  extends Omit<RowOptions, "input" | "ruleOf" | "keyForm"> {
+  extends Omit<RowOptions, "input" | "ruleOf" | "keyForm" | "isRejected"> {
   readonly input: "text" | "ndjson" | "kcat" | RowFormat;
   /** The Protobuf message of the values. */
   readonly message: string | undefined;
@@ -153,23 +153,18 @@ export class RecordSources {
   }
 
   async #openRows(): Promise<ReadRows | null> {
-    const { input, message } = this.#options;
+    const { input } = this.#options;
     if (!isRowFormat(input) || this.#rows !== null) return this.#rows;
     const { openRows } = await import("./row_sources.ts");
     const { encoder } = this;
-    const key = encoder?.schemaOf("key");
-    const value = input === "csv" || input === "tsv"
-      ? encoder?.schemaOf("value")
-      : null;
+    const key = encoder?.schemaOf("key") ?? null;
+    const value = encoder?.schemaOf("value") ?? null;
     const fields = key || value ? await import("./schema_fields.ts") : null;
-    const plainForm = encoder?.contentOf("key")?.type === "json"
-      ? "json"
-      : "plain";
     return this.#rows = await openRows(this.#context, this.#files, {
       ...this.#options,
       input,
-      ruleOf: value ? fields!.cellRulesOf(value, message) : undefined,
-      keyForm: key ? fields!.keyFormOf(key) : plainForm,
+      keyForm: encoder?.contentOf("key")?.type === "json" ? "json" : "plain",
+      ...fields?.rowRulesOf(key, value, this.#options),
     }, this.#cleanup);
   }
 }

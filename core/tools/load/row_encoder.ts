@@ -40,7 +40,7 @@ export function rowEncoder(
       : encode;
   }
   const hasTimes = [source.text, ...source.references.values()].some((text) =>
-    text.includes("timestamp-")
+    /timestamp-|"date"/.test(text)
   );
   const encodeAny = !hasTimes
     ? encode

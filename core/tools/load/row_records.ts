@@ -22,6 +22,8 @@ export interface FieldFlags {
   readonly "key-field": string | undefined;
   readonly "timestamp-field": string | undefined;
   readonly keyForm: KeyForm;
+  /** Whether the value's schema rejects a field. The fields of the key and the timestamp are then left out. */
+  readonly isRejected?: (name: string) => boolean;
 }
 
 /**
@@ -46,25 +48,55 @@ export function rowRecords(
   const { "key-field": keyName, "timestamp-field": timeName } = flags;
   const keyOf = keyName === undefined
     ? null
-    : keyReader(keyName, flags.keyForm);
+    : keyReader(keyFieldNames(flags), flags.keyForm);
   const time = timeName === undefined
     ? null
     : new RowField("--timestamp-field", timeName);
+  const valueOf = withoutFields(
+    [...keyFieldNames(flags), ...timeName === undefined ? [] : [timeName]]
+      .filter((name) => flags.isRejected?.(name)),
+  );
   return (json) => ({
     timestampMs: time?.find(json).timestampMs(json, nowMs),
     key: keyOf?.(json) ?? null,
-    value: json,
+    value: valueOf?.(json) ?? json,
     headers: NO_HEADERS,
   });
 }
 
+function keyFieldNames({ "key-field": given, keyForm }: FieldFlags): string[] {
+  if (given === undefined) return [];
+  return typeof keyForm !== "string" && keyForm.length > 1
+    ? given.split(",")
+    : [given];
+}
+
+/** The result removes the fields from an object, which is valid until the next call. `null` without names. */
+function withoutFields(
+  names: readonly string[],
+): ((json: Uint8Array) => Uint8Array) | null {
+  if (names.length === 0) return null;
+  const out = new PrintBuffer();
+  return (json) => {
+    out.sizeBytes = 0;
+    out.byte(OPEN_OBJECT);
+    eachField(json, skipBlanks(json, 0), (nameAt, nameEnd, _, end) => {
+      if (names.includes(stringValue(json, nameAt, nameEnd))) return;
+      if (out.sizeBytes > 1) out.byte(COMMA);
+      const target = out.reserve(end - nameAt);
+      for (let at = nameAt; at < end; at++) target[out.sizeBytes++] = json[at];
+    });
+    out.byte(CLOSE_OBJECT);
+    return new Uint8Array(out.view.buffer, 0, out.sizeBytes);
+  };
+}
+
 /** A key that is a record comes from a field with an object, or from a field for each of its own. */
 function keyReader(
-  given: string,
+  names: readonly string[],
   form: KeyForm,
 ): (json: Uint8Array) => Uint8Array {
   const isRecord = typeof form !== "string";
-  const names = isRecord && form.length > 1 ? given.split(",") : [given];
   const fields = names.map((name) => new RowField("--key-field", name));
   if (form === "plain") return (json) => fields[0].find(json).bytes(json);
   const members = !isRecord ? [] : names.map((name, index) => {

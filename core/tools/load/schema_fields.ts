@@ -23,7 +23,7 @@ import {
   isTimeText,
   type SqlType,
 } from "../../processing/values/sql_type.ts";
-import type { CellKind, CellRule } from "./row_formats.ts";
+import type { CellKind, CellRule, RowOptions } from "./row_formats.ts";
 import type { KeyForm } from "./row_records.ts";
 
 /**
@@ -45,8 +45,75 @@ export function typeOfSchema(
     : { kind: "STRUCT", fields: columns };
 }
 
+/** What the schemas of a topic want of its rows. */
+export function rowRulesOf(
+  key: RegisteredSchema | null,
+  value: RegisteredSchema | null,
+  { input, message, "key-field": keyField }: {
+    readonly input: string;
+    readonly message: string | undefined;
+    readonly "key-field": string | undefined;
+  },
+): Partial<Pick<RowOptions, "ruleOf" | "isRejected" | "keyForm">> {
+  const keyType = key && typeOfSchema(key, undefined);
+  const ofKey = keyType && { keyForm: keyFormOf(keyType) };
+  if (value === null) return { ...ofKey };
+  const isRejected = rejectedNamesOf(value, message);
+  if (input !== "csv" && input !== "tsv") return { ...ofKey, isRejected };
+  const ruleOf = cellRulesOf(value, message);
+  return {
+    ...ofKey,
+    isRejected,
+    ruleOf: (name) =>
+      isRejected(name) && keyField?.split(",").includes(name)
+        ? { kind: keyCellKind(keyType, name), forNull: "null" }
+        : ruleOf(name),
+  };
+}
+
+/** The result tells whether the schema describes an object that cannot have a field of this name. */
+function rejectedNamesOf(
+  source: RegisteredSchema,
+  messageName: string | undefined,
+): (name: string) => boolean {
+  const schema = parseSchema(source);
+  if (schema instanceof AvroSchema) {
+    const branches = branchesOf(schema.type).filter((type) =>
+      kindOf(type) !== "null"
+    );
+    return (name) =>
+      branches.length === 1 && kindOf(branches[0]) === "record" &&
+      fieldsOf(branches[0]).every((field) => field.name !== name);
+  }
+  if (schema instanceof JsonSchema) {
+    const root = schema.json as JsonMap;
+    return (name) =>
+      root.additionalProperties === false && !root.patternProperties &&
+      !Object.hasOwn(root.properties ?? {}, name);
+  }
+  const message = (schema as ProtobufSchema).message(messageName);
+  return (name) => protoField(message, name) === undefined;
+}
+
+function protoField(
+  message: ReturnType<ProtobufSchema["message"]>,
+  name: string,
+) {
+  return message.fieldsArray.find((each) =>
+    each.name === name || each.jsonName === name
+  );
+}
+
+function keyCellKind(key: SqlType | null, name: string): CellKind {
+  const type = key?.kind !== "STRUCT"
+    ? key
+    : key.fields.find((each) => key.fields.length === 1 || each.name === name)
+      ?.type;
+  return type ? kindOfType(type) : "text";
+}
+
 /** The rule for the CSV column of each name. A null cell never gets a default. */
-export function cellRulesOf(
+function cellRulesOf(
   source: RegisteredSchema,
   messageName: string | undefined,
 ): (name: string) => CellRule {
@@ -70,9 +137,7 @@ export function cellRulesOf(
   }
   const message = (schema as ProtobufSchema).message(messageName);
   return (name) => {
-    const field = message.fieldsArray.find((each) =>
-      each.name === name || each.jsonName === name
-    );
+    const field = protoField(message, name);
     // A field without presence cannot be unset: it is read as its zero value.
     const zero = field && implicitValue(message, [field.jsonName]);
     return {
@@ -120,8 +185,7 @@ function jsonNull(root: JsonMap, name: string): CellRule["forNull"] {
 }
 
 /** What the key's schema wants of `--key-field`. */
-export function keyFormOf(source: RegisteredSchema): KeyForm {
-  const type = typeOfSchema(source, undefined);
+function keyFormOf(type: SqlType): KeyForm {
   const isText = (type: SqlType) => type.kind === "STRING" && !isTimeText(type);
   return type.kind === "STRUCT"
     ? type.fields.map(({ name, type }) => ({ name, isText: isText(type) }))

@@ -1,5 +1,5 @@
 // Rewrites the timestamps of a row in the form that its schema takes. psql, pandas and Spark write
-// them with a space, without a zone, or as a date alone.
+// them with a space, without a zone, or as a date alone. pandas writes a date as its midnight.
 
 import { isoDateParts, timestampOf } from "../../platform/base/iso_date.ts";
 import {
@@ -13,6 +13,7 @@ import { isJsonMap } from "../../processing/schemas/exact_json.ts";
 import { isTimeText, type SqlType } from "../../processing/values/sql_type.ts";
 
 const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
+const MIDNIGHT = /(?<=^\d{4}-\d\d-\d\d)[T ]00:00:00(\.0+)?(Z|\+00(:00)?)?$/;
 
 /**
  * A date or a timestamp in RFC 3339. As for `--timestamp-field`, a time without a zone is in UTC.
@@ -63,6 +64,7 @@ export function withAvroTimes(type: AvroType, value: unknown): unknown {
       return withItems(value, type.valuesType, withAvroTimes);
     default: {
       const form = typeof value === "string" ? timeTypeOf(type)?.form : null;
+      if (form === "date") return (value as string).replace(MIDNIGHT, "");
       return form?.endsWith("timestamp")
         ? standardTime(value, form !== "timestamp")
         : value;

@@ -1,5 +1,5 @@
 // Makes sure that a tombstone goes to the partition of its key. Clients hash keys differently,
-// and a tombstone in another partition deletes nothing.
+// and a tombstone in another partition deletes nothing. Nor does the text `42` delete the number 42.
 
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import {
@@ -8,18 +8,21 @@ import {
   type Span,
   spansOf,
 } from "../../client/topic_lookups.ts";
-import { bytesEqual } from "../../platform/base/bytes.ts";
+import { bytesEqual, decodeUtf8Lossy } from "../../platform/base/bytes.ts";
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
 import { MINUTE_MS } from "../../platform/base/units.ts";
 import { deniedTopics } from "../access/permissions.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
+import { hasNumberSize, isBinary } from "../cli/formats/content_types.ts";
+import { isNumberText } from "../cli/formats/record_fields.ts";
 import { confirmHarms, type HarmFlags } from "../cli/harm.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import { withAdminOf } from "../connection/connect.ts";
 import { CopySource } from "../copy/copy_source.ts";
 import { describePartitioner, testKeys } from "../copy/source_partitioner.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
+import { newestRecords } from "./newest_records.ts";
 
 /** Reading more takes long enough to need a note. */
 const QUIET_OFFSETS_MAX = 1_000_000;
@@ -28,6 +31,8 @@ const PARTITIONS_AT_ONCE = 8;
 interface CheckFlags extends HarmFlags {
   readonly topic: string;
   readonly isSingleTombstone: boolean;
+  /** Whether a flag or a subject says what the keys are. */
+  readonly hasKeyType: boolean;
 }
 
 export class TombstoneCheck {
@@ -77,12 +82,18 @@ export class TombstoneCheck {
   }
 
   async #findDoubt(admin: Admin, key: Uint8Array): Promise<string | null> {
-    const { topic, isSingleTombstone } = this.#flags;
+    const { topic, isSingleTombstone, hasKeyType } = this.#flags;
     await refresh(admin, [topic]);
     const partitions = knownTopic(admin, topic)?.partitions ?? [];
-    if (partitions.length < 2 || !await mayBeCompacted(admin, topic)) {
-      return null;
+    const mayBeNumber = !hasKeyType && isNumberText(decodeUtf8Lossy(key));
+    if (
+      partitions.length < (mayBeNumber ? 1 : 2) ||
+      !await mayBeCompacted(admin, topic)
+    ) return null;
+    if (mayBeNumber && await hasNumberKeys(admin, topic)) {
+      return `keys of ${topic} are not text; pass --key-type, such as long for Java's LongSerializer, or text`;
     }
+    if (partitions.length < 2) return null;
     const spans = await spansOf(admin, partitions, "read_committed");
     const offsetCount = spans.reduce(
       (sum, { start, end }) => sum + end - start,
@@ -128,6 +139,12 @@ export class TombstoneCheck {
     this.partition = found[0];
     return null;
   }
+}
+
+async function hasNumberKeys(admin: Admin, topic: string): Promise<boolean> {
+  return (await newestRecords(admin, topic)).some(({ key }) =>
+    key !== null && hasNumberSize(key) && isBinary(key)
+  );
 }
 
 async function mayBeCompacted(admin: Admin, name: string): Promise<boolean> {

@@ -327,7 +327,7 @@ export class RecordSearch {
         ? this.#schemaAdvice(side)
         : this.#flags[`${side}-type`] === undefined
         ? "--decode auto compares such a record as it is"
-        : `check --${side}-type`;
+        : `check --${side}-type; with hex, any ${side} can be compared`;
       return `${decodeFailure(record, side, cause.problem)}; ${advice}`;
     }
     const bytes = record[side]!;

@@ -182,16 +182,24 @@ function ambiguityNote(name: string, type: SqlType, cell: string): string {
     : `column ${name} is read with decimal points (first: ${cell}); if they separate thousands, remove them from the file`;
 }
 
-/** Whether there are columns of numbers, and the header has a number above each. */
+/**
+ * Whether the header continues the columns of numbers and booleans: it has such a value or a null
+ * above each, or such a value in its first cell. Other numbers may be names, as in `id,2026,2027`.
+ */
 function isData(
   header: readonly string[],
   types: readonly (SqlType | null)[],
   delimiter: string,
 ): boolean {
-  const isNumeric = (type: SqlType | null) => type !== null && isNumber(type);
-  const cells = header.filter((_, index) => isNumeric(types[index]));
-  return cells.length > 0 &&
-    cells.every((cell) => isNumeric(cellType(cell.trim(), delimiter)));
+  /** `null` if a column shows nothing. */
+  const fits = types.map((type, index) => {
+    const cell = header[index].trim(), own = cellType(cell, delimiter);
+    if (type === null || type === STRING || own === null) return null;
+    return type === BOOLEAN
+      ? own === BOOLEAN
+      : isNumber(own) || /^\d+$/.test(cell);
+  });
+  return fits[0] === true || fits.includes(true) && !fits.includes(false);
 }
 
 /** Numbers with leading zeros are codes, not integers. */
