@@ -2,7 +2,7 @@
 
 import type { Admin } from "../../core/client/admin.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
-import { wordsOf } from "../../core/platform/base/command_call.ts";
+import { quotedWords, wordsOf } from "../../core/platform/base/command_call.ts";
 import { counted } from "../../core/platform/base/counted.ts";
 import { sum } from "../../core/platform/base/sum.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
@@ -83,7 +83,7 @@ const FLAGS = {
     many: true,
     value: "PATTERN",
     doc:
-      "Leave the derived topics that match this regular expression as they are",
+      "Leave the derived and output topics that match this regular expression as they are",
   },
   decode: {
     kind: "choice",
@@ -96,7 +96,7 @@ const FLAGS = {
   force: {
     kind: "switch",
     doc:
-      "Continue even if no record has a field that --where names, or a derived topic is denied or matches only by a number",
+      "Continue even if no record has a field that --where names, a derived topic is denied or matches only by a number, or a later run could miss the copies in an output topic",
   },
   "allow-hidden": listingFlags["allow-hidden"],
   ...dryRunFlags,
@@ -115,11 +115,12 @@ export default command({
 
     It also erases the copies in derived topics: dead letters, and the changelog and repartition topics
     of kq's stream applications and SQL queries, which then rebuild their state. With --key, or one
-    equality in --where, all state of that key is erased, also inside windows and joins.
+    equality in --where, all state of that key is erased, also inside windows and joins. Output topics
+    are erased only if you name them. If the key is a number, or the values have a schema, name or exclude them in the same run.
 
     It exits with 0 once no replica's files or journal have the records. It also erases purged records
     that are still on disk. After a failure or Ctrl-C, repeat the command. It warns of the copies that it
-    leaves: output topics, the state of other applications, exports, backups, running mirrors, the trash,
+    leaves: output topics, rows of other keys, the state of stopped and Java applications, exports, backups, running mirrors, the trash,
     logs that are set aside, and purged records in tiered storage.
 
     In a compacted topic, a key whose current value is erased gets a tombstone. Tombstones are not erased:
@@ -198,6 +199,15 @@ export default command({
           ),
         },
         isExcluded: (topic) => excluded.some((each) => each.test(topic)),
+        decodedValue: async (record) => {
+          // The search itself reports a value that it needs and cannot decode.
+          const decoding = await Promise.resolve(
+            contents.decode(record, "value"),
+          ).catch(() => null);
+          return decoding?.problem === undefined && decoding?.type === "schema"
+            ? decoding.bytes
+            : record.value;
+        },
         newSearch,
       };
       const lineage = await findLineage(admin, [...topics.keys()]);
@@ -366,8 +376,8 @@ async function preview(
   { output }: Flags,
   { targets }: Erasure,
 ): Promise<void> {
-  const rows = targets.flatMap(({ erasure: { topic, searches }, search }) =>
-    searches.filter(({ matches }) => search !== null || matches.size > 0)
+  const rows = targets.flatMap(({ erasure: { topic, searches }, isNamed }) =>
+    searches.filter(({ matches }) => isNamed || matches.size > 0)
       .map(({ partition, matches, keys, keptTombstoneCount }) => ({
         topic,
         partition,
@@ -401,9 +411,9 @@ async function preview(
 function warnOfHarms(
   { note }: CommandContext,
   { decode }: Flags,
-  { targets, deniedTopics }: Erasure,
+  { targets, deniedTopics, losesOutputs }: Erasure,
 ): Harm[] {
-  const harms: Harm[] = [];
+  const harms: Harm[] = losesOutputs ? ["leave records behind"] : [];
   for (const { erasure: { topic, matchCount }, search, state } of targets) {
     // The output of a query has its own fields, and is searched by key too.
     const fields = state === null || matchCount === 0
@@ -414,7 +424,9 @@ function warnOfHarms(
         `warning: no searched record of ${topic} has the field ${field}; ${
           decode === "none"
             ? "--decode none hides the fields of records with a schema"
-            : "check its spelling"
+            : state === null
+            ? "check its spelling"
+            : "nothing else in this output matches either"
         }`,
       );
       const isElsewhere = targets.some(({ search, erasure }) =>
@@ -425,8 +437,8 @@ function warnOfHarms(
     }
     if (state?.isDoubtful) {
       note(
-        `warning: the matches in ${topic} have the same number, but no timestamp of a selected record; if the number means something else there, ${
-          search === null ? `pass --exclude ${topic}` : "leave that topic out"
+        `warning: the matches in ${topic} have the same number, but their timestamps do not show that it is the same customer; if the number means something else there, pass ${
+          quotedWords(["--exclude", topic])
         }`,
       );
       harms.push("select the wrong records");

@@ -90,7 +90,7 @@ for (const guarantee of ["at_least_once", "exactly_once_v2"]) {
       await erase(world, "buys --key ada"),
       /results to out; erase them with kq topic erase buys out --key ada\n/,
     );
-    await erase(world, "buys out --key ada");
+    doesNotMatch(await erase(world, "buys out --key ada"), /is stopped/);
     await world.kq("produce buys -k :", "ada:new\nbob:c\n");
     await world.sleep(2000);
     equal(valuesOf(streams)[0], "new");
@@ -116,7 +116,10 @@ test("a stopped application and a standby forget, and only once", async (world) 
   await world.sleep(10_000);
   await Promise.all([active.close(), standby.close()]);
   ok(instances.every(({ databases }) => storesSecret(databases)));
-  await erase(world, "buys out --key ada");
+  match(
+    await erase(world, "buys out --key ada"),
+    /app is stopped, and its state directory may have the records/,
+  );
   deepEqual(world.secretFiles(), []);
   for (const instance of instances) {
     const restored: number[] = [];
@@ -175,6 +178,141 @@ test("a number that may be another id is erased only with --force", async (world
     "42",
   ]);
 });
+
+test("a number is not erased where it is another customer's order, or a product", async (world) => {
+  await world.kq("topic create pays -p 1");
+  const server = await new SimSqlServer(world).start();
+  await server.run(`
+    SET 'auto.offset.reset'='earliest';
+    CREATE STREAM buys (id INT, who INT, item INT, home STRING) WITH (kafka_topic='buys', value_format='JSON');
+    CREATE STREAM pays (id INT, cents INT) WITH (kafka_topic='pays', value_format='JSON');
+    CREATE TABLE homes WITH (key_format='JSON') AS SELECT who, item, LATEST_BY_OFFSET(home) AS home FROM buys GROUP BY who, item;
+    CREATE TABLE sold AS SELECT item, COUNT(*) AS n FROM buys GROUP BY item;
+    CREATE STREAM paid AS SELECT b.id, who, home FROM buys b JOIN pays p WITHIN 1 HOUR ON b.id = p.id;
+    CREATE STREAM whole AS SELECT * FROM buys b JOIN pays p WITHIN 1 HOUR ON b.id = p.id;`);
+  for (const [id, who, item] of [[7, 42, 42], [42, 9, 1], [8, 9, 42]]) {
+    const home = who === 42 ? SECRET : "3 Oak Lane";
+    await world.kq("produce buys", JSON.stringify({ id, who, item, home }));
+    await world.sleep(20_000);
+    await world.kq("produce pays", JSON.stringify({ id, cents: 5 }));
+  }
+  await world.sleep(20_000);
+  const request = "topic erase buys --where value.who==42 --yes";
+  const first = await world.attempt(`${request} --exclude _conf.*`);
+  equal(first.exitCode, 3, first.stderr);
+  const [, outputs] = /same run with kq topic erase buys (.*) --where/
+    .exec(first.stderr)!;
+  const second = await world.attempt(`${request} ${outputs}`);
+  equal(second.exitCode, 3, second.stderr);
+  const doubtful = second.stderr.match(/(?<=pass --exclude )\S+/g)!;
+  // The item 42, and the payment of the order 42.
+  for (const topic of doubtful) match(topic, /SOLD|JOINOTHER/);
+  await erase(
+    world,
+    `buys ${outputs} --where value.who==42 --exclude ${doubtful.join("|")}`,
+  );
+  deepEqual(
+    (await server.pull("SELECT * FROM sold;")).rows.toSorted(),
+    ["1,1", "42,2"],
+  );
+  equal((await server.pull("SELECT * FROM homes;")).rows.length, 2);
+  await server.close();
+  const joined = (await world.kq("topic list -o name")).match(/.*JOINTHIS.*/g)!;
+  for (const topic of ["PAID", "WHOLE", ...joined]) {
+    equal(
+      world.stored(1, topic).filter(({ value }) => value?.includes("Oak"))
+        .length,
+      2,
+      topic,
+    );
+  }
+  deepEqual(world.secretFiles(), []);
+});
+
+test("copies of Avro values are found under other keys, and a row that stays is named", async (world) => {
+  await world.kq("topic create pays -p 1");
+  world.writeFile(
+    "/buy.avsc",
+    JSON.stringify({
+      type: "record",
+      name: "Buy",
+      fields: ["id", "who", "item", "home"].map((name) => ({
+        name,
+        type: /id|who/.test(name) ? "int" : "string",
+      })),
+    }),
+  );
+  for (const [id, who, home] of [[42, 9, "3 Oak Lane"], [7, 42, SECRET]]) {
+    await world.kq(
+      "produce buys --schema /buy.avsc",
+      JSON.stringify({ id, who, item: "green tea in a box", home }),
+    );
+    await world.sleep(1000);
+    await world.kq("produce pays", JSON.stringify({ id }));
+  }
+  const server = await new SimSqlServer(world).start();
+  await server.run(`
+    SET 'auto.offset.reset'='earliest';
+    CREATE STREAM buys WITH (kafka_topic='buys', value_format='AVRO');
+    CREATE STREAM pays (id INT) WITH (kafka_topic='pays', value_format='JSON');
+    CREATE TABLE homes AS SELECT id, LATEST_BY_OFFSET(home) AS home FROM buys GROUP BY id;
+    CREATE STREAM paid AS SELECT b.id, item, home FROM buys b JOIN pays p WITHIN 1 HOUR ON b.id = p.id;`);
+  await world.sleep(40_000);
+  const stderr = await erase(
+    world,
+    "buys HOMES PAID --where value.who==42 --exclude .*(JOINOTHER|right).*",
+  );
+  doesNotMatch(stderr, /green tea/);
+  const [, remedy] = /under other keys; .* with kq topic erase (.*)/
+    .exec(stderr)!;
+  await erase(world, remedy);
+  deepEqual((await server.pull("SELECT * FROM homes;")).rows, [
+    "42,3 Oak Lane",
+  ]);
+  await server.close();
+  equal(world.stored(1, "PAID").length, 1);
+  deepEqual(world.secretFiles(), []);
+});
+
+test("--key leaves the same number in an output with other keys", async (world) => {
+  const builder = streamsBuilder(TEXT);
+  builder.stream("buys").selectKey((order) => order).to("out");
+  const streams = await new StreamsInstance(world, "app", 1)
+    .run(builder.build());
+  await world.kq("produce buys -k :", "42:7");
+  await world.sleep(2000);
+  await world.kq("produce buys -k :", "9:42");
+  await streams.close();
+  const { exitCode, stderr } = await world.attempt(
+    "topic erase buys out --key 42 --yes",
+  );
+  equal(exitCode, 3, stderr);
+  match(stderr, /pass --exclude out\n/);
+});
+
+for (const where of ["key.id==42", "value.id==42"]) {
+  test(`${where} erases the aggregate of an Avro key`, async (world) => {
+    world.writeFile(
+      "/key.avsc",
+      '{"type":"record","name":"K","fields":[{"name":"id","type":"long"}]}',
+    );
+    await world.kq("schema register buys-key /key.avsc");
+    const builder = streamsBuilder({ key: serdes.bytes, value: serdes.string });
+    builder.stream("buys").mapValues((value) => JSON.parse(value).home)
+      .groupByKey().reduce((value) => value, { store: "all" });
+    const streams = await new StreamsInstance(world, "app", 1)
+      .run(builder.build());
+    await world.kq(
+      "produce buys -i jsonl --key-field id",
+      `{"id":42,"home":"${SECRET}"}\n{"id":9,"home":"b"}`,
+    );
+    await world.sleep(2000);
+    await streams.close();
+    await erase(world, `buys --where ${where}`);
+    deepEqual(world.secretFiles(), []);
+    ok(world.stored(1, "app-all-changelog").some(({ value }) => value === "b"));
+  });
+}
 
 test("an application that keeps its state is named, and its topics stay", async (world) => {
   const streams = await new StreamsInstance(world, "app", 1)
@@ -247,11 +385,11 @@ for (
     const stderr = await erase(world, `buys ${selection}`);
     for (const table of ["spend", "hourly", "big"]) {
       deepEqual(await rows(table), ["bob,b"]);
-      match(stderr, new RegExp(`has written results to ${table}`, "i"));
+      match(stderr, new RegExp(`have written results to [^;]*${table}`, "i"));
     }
     doesNotMatch(
       await erase(world, `buys SPEND HOURLY BIG SENT ${selection} --force`),
-      /has written/,
+      /have written/,
     );
     await buy("ada", null, 1);
     await world.sleep(40_000);

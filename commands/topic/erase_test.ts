@@ -571,7 +571,13 @@ test("an offset range needs its partition, and a number key its type", async (wo
   );
   await fails(world, "topic erase t:0 u:0 -e 1 --yes", 2, /take one topic/);
   await world.kq("produce t -k :", `\0\0\0\0\0\0\0*:${SECRET}\n`);
-  await fails(world, "topic erase t --key 42 --yes", 1, /pass --key-type long/);
+  await world.kq("produce t -k :", "\0\0\0\0\0\0\0+:other\n");
+  await fails(
+    world,
+    "topic erase t --key 42 --yes",
+    1,
+    /could not search 2 records of t; .* pass --key-type long/,
+  );
   await fails(
     world,
     "topic erase -r t|u --key 42 --key-type long --yes",
@@ -605,6 +611,16 @@ test("it does not warn of backups that cannot have the records", async (world) =
   await world.kq("backup create --to /later");
   await world.kq("backup prune --from /later --keep-last 1 --yes");
   doesNotMatch((await world.attempt(ERASE)).stderr, /backups in/);
+});
+
+test("it says how to read encrypted backups", async (world) => {
+  await world.kq("topic create t");
+  await world.kq("produce t -k :", THREE);
+  world.writeFile("/key", "ab".repeat(32));
+  await world.kq("backup create --to /locked --key-file /key");
+  const { stderr } = await world.attempt(ERASE);
+  match(stderr, /\/locked cannot be read with the current KQ_BACKUP_KEY_FILE/);
+  doesNotMatch(stderr, /--key-file/);
 });
 
 Deno.test("it names a running mirror, which reports no loss before or after its own erasure", () =>

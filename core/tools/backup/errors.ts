@@ -1,7 +1,7 @@
-// The error of a corrupt backup.
+// The errors of a backup that cannot be read.
 
 import { ExitCode } from "../cli/exit_code.ts";
-import { ExitError } from "../cli/usage_error.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
 
 /** An object of a backup is missing, truncated or altered. */
 export class CorruptBackupError extends ExitError {
@@ -13,3 +13,6 @@ export class CorruptBackupError extends ExitError {
     super(ExitCode.FAILED, `${problem}: ${advice}`);
   }
 }
+
+/** The backups have another encryption key than the given one, or none. */
+export class WrongKeyError extends UsageError {}

@@ -4,6 +4,7 @@ import type { Admin } from "../../client/admin.ts";
 import { asError } from "../../client/client_error.ts";
 import { commandLine } from "../../platform/base/command_call.ts";
 import { clusterRegistry } from "../backup/create/location_guard.ts";
+import { WrongKeyError } from "../backup/errors.ts";
 import type { TopicState } from "../backup/format/manifest.ts";
 import type { Repository } from "../backup/format/repository.ts";
 import { withLocation } from "../backup/location.ts";
@@ -34,12 +35,17 @@ export async function inBackups(
         (repository) => search(repository, topics),
       ));
     if (finding === "none") return [];
-    const state = finding instanceof Error
+    const needsKey = finding instanceof WrongKeyError;
+    const state = needsKey
+      ? "cannot be read with the current KQ_BACKUP_KEY_FILE, and may have"
+      : finding instanceof Error
       ? `cannot be read here (${asError(finding).message}), and may have`
       : "may have";
     // A backup that is kept for any deleted topic has the records of all other topics too.
     const forgets = finding === "earlier" && ".*";
-    return `the backups in ${url} ${state} the records; afterwards, replace them with ${
+    return `the backups in ${url} ${state} the records; afterwards, ${
+      needsKey ? "set that variable as for your backups, and " : ""
+    }replace them with ${
       commandLine({ command: "backup create", flags: { to: url } })
     } && ${
       commandLine({

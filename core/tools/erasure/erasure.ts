@@ -7,10 +7,12 @@
 
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import { ERASURE_POLL_MS } from "../../client/erasures.ts";
+import { counted } from "../../platform/base/counted.ts";
 import { isRepartitionTopic } from "../../platform/base/repartition_topics.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { deniedTopics } from "../access/permissions.ts";
 import { ExitCode } from "../cli/exit_code.ts";
+import type { PrintedRecord } from "../cli/formats/printed_record.ts";
 import { nameList } from "../cli/item_errors.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import type { RecordFilter } from "../copy/copy_source.ts";
@@ -27,7 +29,7 @@ import {
   StateSelection,
 } from "./selections.ts";
 import { incomplete, TopicErasure } from "./topic_erasure.ts";
-import type { Footprint } from "./footprint.ts";
+import { type Footprint, isNumeric } from "./footprint.ts";
 
 /** Within this time, a running application has noticed an erasure, and has written out its caches. */
 const SETTLE_MS = 3 * ERASURE_POLL_MS;
@@ -40,14 +42,17 @@ const ALL_OFFSETS = { start: 0, end: Infinity };
 /** One topic of an erasure. */
 export interface Target {
   readonly erasure: TopicErasure;
+  readonly isNamed: boolean;
   /** The conditions, in a named topic. */
   readonly search: RecordSearch | null;
+  /** The conditions, unless a record that they cannot compare may be left. */
+  readonly strictSearch: RecordSearch | null;
   /** In a topic that an application writes. */
   readonly state: StateSelection | null;
 }
 
 export class Erasure {
-  /** In the order of the search: the named topics first. */
+  /** In the order of the search: a topic comes before those that are derived from it. */
   readonly targets: Target[] = [];
   /** The derived topics that this user may not erase. */
   readonly deniedTopics: string[] = [];
@@ -57,6 +62,8 @@ export class Erasure {
   readonly #lineage: Lineage;
   readonly #footprint: Footprint;
   readonly #originals = new Originals();
+  /** Whether the footprint has all selected records. */
+  #hasAllSelected = false;
 
   constructor(
     job: Job,
@@ -70,6 +77,28 @@ export class Erasure {
     this.#request = request;
     this.#lineage = lineage;
     this.#footprint = footprint;
+  }
+
+  /** The output topics that the request neither names nor excludes. */
+  get leftOutputs(): string[] {
+    const { topics, isExcluded } = this.#request;
+    const outputs = this.#lineage.applications.flatMap(({ outputs }) =>
+      outputs
+    );
+    return [...new Set(outputs)].filter((topic) =>
+      !topics.has(topic) && !isExcluded(topic)
+    );
+  }
+
+  /** Whether a later run could not recognize the customer in `leftOutputs`, without the records that this one erases. */
+  get losesOutputs(): boolean {
+    const { identity } = this.#request;
+    return identity !== null &&
+      (isNumeric(identity.text) || this.#footprint.hasEncodedValues) &&
+      this.leftOutputs.length > 0 &&
+      this.targets.some(({ erasure, state }) =>
+        state === null && erasure.matchCount > 0
+      );
   }
 
   /**
@@ -87,20 +116,36 @@ export class Erasure {
       ...applications.filter(({ dropsState }) => dropsState)
         .flatMap(({ stateTopics }) => stateTopics),
     ].filter((topic) => !topics.has(topic) && !isExcluded(topic));
-    // A named output or changelog needs the footprint of the other named topics.
-    const named = [...topics.keys()].sort((a, b) =>
-      Number(this.#writerOf(a) !== undefined) -
-      Number(this.#writerOf(b) !== undefined)
+    const named = [...topics.keys()].filter((topic) =>
+      this.#writerOf(topic) === undefined || !isExcluded(topic)
     );
-    for (const topic of [...named, ...derived]) {
-      if (!topics.has(topic) && !await this.#mayErase(topic)) {
-        this.deniedTopics.push(topic);
-        continue;
+    const searchAll = async (names: readonly string[]): Promise<void> => {
+      for (const topic of names) {
+        if (!topics.has(topic) && !await this.#mayErase(topic)) {
+          this.deniedTopics.push(topic);
+          continue;
+        }
+        const target = await this.#targetOf(topic);
+        await searchTarget(target, (share) => onProgress(topic, share));
+        this.targets.push(target);
       }
-      const target = await this.#targetOf(topic);
-      await target.erasure.search((share) => onProgress(topic, share));
-      this.targets.push(target);
+    };
+    // The topics that applications write need the footprint of the other topics.
+    const { sources = [], written = [] } = Object.groupBy(
+      new Set([...named, ...derived]),
+      (topic) => this.#writerOf(topic) === undefined ? "sources" : "written",
+    );
+    await searchAll(sources);
+    if (!this.#footprint.privateTexts.isEmpty) {
+      // A second pass drops the texts that other records have too.
+      this.#hasAllSelected = true;
+      for (const target of this.targets) {
+        const { topic } = target.erasure;
+        if (!this.#isInput(topic)) continue;
+        await searchTarget(target, (share) => onProgress(topic, share));
+      }
     }
+    await searchAll(written);
   }
 
   /**
@@ -133,8 +178,9 @@ export class Erasure {
         erasure: each.erasure.ofLaterRecords(),
       }));
       const found: TopicErasure[] = [];
-      for (const { erasure, state, isAccepted } of written) {
-        await erasure.search(() => {}).catch((error) => {
+      for (const target of written) {
+        const { erasure, state, isAccepted } = target;
+        await searchTarget(target, () => {}).catch((error) => {
           throw incomplete(error);
         });
         if (erasure.matchCount > 0 && (isAccepted || !state!.isDoubtful)) {
@@ -157,7 +203,7 @@ export class Erasure {
 
   async #targetOf(topic: string): Promise<Target> {
     const request = this.#request, footprint = this.#footprint;
-    const { deadLetters, applications } = this.#lineage;
+    const { deadLetters } = this.#lineage;
     const named = request.topics.get(topic);
     const writer = this.#writerOf(topic), sources = deadLetters.get(topic);
     // Offsets and partitions are those of the named topic, not of its inputs.
@@ -167,25 +213,32 @@ export class Erasure {
       ? null
       : new StateSelection(request, footprint, {
         isNamed: named !== undefined,
+        hasNamedInput: request.topics.keys().some((each) =>
+          this.#writerOf(each) === undefined
+        ),
         isTable: await this.#isTable(topic),
         mayBeRekeyed: writer.stateTopics.some(isRepartitionTopic) ||
           writer.inputs.some((input) =>
-            !request.topics.has(input) || this.#writerOf(input) !== undefined
+            !request.topics.has(input) || this.#writerOf(input) !== undefined ||
+            !footprint.isKeyIn(input)
           ),
       });
     // An application may have given its topic other keys, which `state` compares in their own forms.
-    const search = named === undefined
+    const isByKey = state !== null && request.identity?.isKey === true;
+    const search = named === undefined || isByKey && state.isAmbiguous
       ? null
-      : request.newSearch(state === null || !request.identity?.isKey);
+      : request.newSearch(!isByKey);
+    const letterSearch = named === undefined && sources !== undefined
+      ? request.newSearch()
+      : null;
     const filters = [
       state?.filter,
-      search === null && sources !== undefined &&
-      deadLetterFilter(request, sources, this.#originals),
+      letterSearch !== null &&
+      deadLetterFilter(request, letterSearch, sources!, this.#originals),
       search !== null && conditionFilter(request, search),
     ].filter((filter) => typeof filter === "function");
     const hasLetters = deadLetters.values().some((each) => each.has(topic));
-    const isInput = state === null &&
-      applications.some(({ inputs }) => inputs.includes(topic));
+    const isInput = state === null && this.#isInput(topic);
     const filter: RecordFilter = filters.length === 1
       ? filters[0]
       : (record) => filters[0](record) || filters[1](record);
@@ -194,12 +247,40 @@ export class Erasure {
         (await partitionsOf(this.#admin, [{ topic, partitions: null }]))
           .map(({ partition }) => partition),
       offsets: named === undefined ? ALL_OFFSETS : request.offsets,
-      filter: !hasLetters && !isInput ? filter : observed(filter, (record) => {
-        if (hasLetters) this.#originals.add(record);
-        if (isInput) footprint.add(record);
-      }),
+      filter: !hasLetters && !isInput
+        ? filter
+        : observed(filter, (record, isMatch) => {
+          if (hasLetters && isMatch) this.#originals.add(record);
+          if (isInput) return this.#addInput(record, isMatch);
+        }),
     });
-    return { erasure, search, state };
+    const strictSearch = letterSearch ?? (isByKey ? null : search);
+    return {
+      erasure,
+      isNamed: named !== undefined,
+      search,
+      strictSearch,
+      state,
+    };
+  }
+
+  #addInput(
+    record: PrintedRecord,
+    isMatch: boolean,
+  ): Promise<void> | undefined {
+    const footprint = this.#footprint;
+    if (this.#hasAllSelected) {
+      if (!isMatch) footprint.privateTexts.dropTextsOf(record.value);
+    } else if (isMatch) {
+      return this.#request.decodedValue(record)
+        .then((json) => footprint.add(record, json));
+    } else footprint.addOther(record);
+  }
+
+  #isInput(topic: string): boolean {
+    return this.#lineage.applications.some(({ inputs }) =>
+      inputs.includes(topic)
+    );
   }
 
   #writerOf(topic: string): Application | undefined {
@@ -225,4 +306,21 @@ export class Erasure {
     ]);
     return denied.every(({ size }) => size === 0);
   }
+}
+
+/** @throws {ExitError} If the conditions could not be compared with every record. */
+async function searchTarget(
+  { erasure, strictSearch, state }: Target,
+  onProgress: (share: number) => void,
+): Promise<void> {
+  await erasure.search(onProgress);
+  if (strictSearch?.firstUnread !== undefined) {
+    throw new ExitError(
+      ExitCode.FAILED,
+      `could not search ${
+        counted(strictSearch.unreadCount, "record")
+      } of ${erasure.topic}; ${strictSearch.firstUnread}`,
+    );
+  }
+  if (state?.ruleOutKey()) await erasure.search(onProgress);
 }

@@ -11,13 +11,17 @@ const MS = 1_800_000_000_000;
 
 function record(key: string | Uint8Array, value: string, timestampMs = MS) {
   const bytes = typeof key === "string" ? encodeUtf8(key) : key;
-  return { key: bytes, value: encodeUtf8(value), timestampMs };
+  return { topic: "buys", key: bytes, value: encodeUtf8(value), timestampMs };
 }
 
 Deno.test("only a single equality names a customer", () => {
   const of = (...where: string[]) =>
     identityOf({ key: undefined, where, grep: [] });
-  deepEqual(of("value.customer == 42"), { text: "42", isKey: false });
+  deepEqual(of("value.customer == 42"), {
+    text: "42",
+    isKey: false,
+    field: "value.customer",
+  });
   deepEqual(of('key=="a b"'), { text: "a b", isKey: true });
   for (
     const text of [

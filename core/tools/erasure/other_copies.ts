@@ -4,6 +4,7 @@ import type { Admin } from "../../client/admin.ts";
 import { commandLine, quotedWords } from "../../platform/base/command_call.ts";
 import { counted } from "../../platform/base/counted.ts";
 import { isStateTopic } from "../../platform/base/repartition_topics.ts";
+import { sum } from "../../platform/base/sum.ts";
 import { offlineBrokers } from "../access/visibility.ts";
 import { checked, type CheckResult, runCheck } from "../cli/check_result.ts";
 import type { CommandContext } from "../cli/command.ts";
@@ -36,7 +37,7 @@ export async function findOtherCopies(
   const { lineage, erasure } = searched;
   // A derived topic without a match has shown no sign of ever having had one.
   const topics = erasure.targets
-    .filter(({ search, erasure }) => search !== null || erasure.matchCount > 0)
+    .filter(({ isNamed, erasure }) => isNamed || erasure.matchCount > 0)
     .map(({ erasure }) => erasure);
   return [
     checked("the applications", inApplications(searched)),
@@ -89,15 +90,20 @@ function inApplications(
       }`
       : `by their key with kq topic erase ${quotedWords(others)} --key KEY`;
   const lines = lineage.applications.flatMap((application) => {
-    const { id, dropsState } = application;
-    const outputs = application.outputs.filter(isLeft);
-    const state = application.stateTopics.filter(isLeft);
+    const { id, dropsState, isRunning, inputs, stateTopics } = application;
+    const state = stateTopics.filter(isLeft);
+    // A table has no changelog if its input is compacted.
+    const hasState = erasure.targets.some(({ erasure }) =>
+      stateTopics.includes(erasure.topic) && erasure.matchCount > 0 ||
+      [...stateTopics, ...inputs].includes(erasure.topic) &&
+        erasure.searches.some(({ keys, keptTombstoneCount }) =>
+          keys.tombstoneCount + keptTombstoneCount > 0
+        )
+    );
     const name = `the application ${id}`;
     return [
-      outputs.length > 0 &&
-      `${name} has written results to ${nameList(outputs)}; erase them ${
-        advice(outputs)
-      }`,
+      dropsState && !isRunning && hasState &&
+      `${name} is stopped, and its state directory may have the records until it starts; afterwards, start it, or delete that directory`,
       !dropsState && state.length > 0 &&
       `${name} does not notice erasures, and keeps its state; stop it, erase its topics ${
         advice(state)
@@ -106,22 +112,38 @@ function inApplications(
       `the aggregates of ${name} still include the records, because only --key, --grep or one equality in --where selects their rows`,
     ].filter((line) => line !== false);
   });
-  for (const { erasure: { topic }, state } of erasure.targets) {
-    if (!state?.mentionCount) continue;
-    const text = JSON.stringify(identity!.text);
+  const { leftOutputs: outputs, losesOutputs } = erasure;
+  if (outputs.length > 0) {
     lines.push(
-      `${topic} has ${text} in ${
-        counted(state.mentionCount, "record")
-      } of other keys; erase them, with the other data in them, with ${
-        commandLine({
-          command: "topic erase",
-          args: [topic],
-          flags: { grep: text },
-        })
-      }`,
+      `applications have written results to ${nameList(outputs)}; ${
+        losesOutputs
+          ? "a later run may not recognize the customer there, so leave them with --exclude, or erase them in the same run"
+          : "erase them"
+      } ${advice(outputs)}`,
     );
   }
-  return lines;
+  return [...lines, ...underOtherKeys(erasure)];
+}
+
+/** One line for each text of the customer that is left. */
+function underOtherKeys({ targets }: Erasure): string[] {
+  const mentions = targets.flatMap(({ erasure: { topic }, state }) =>
+    [...state?.mentionCounts ?? []].map(([text, count]) => ({
+      topic,
+      text,
+      count,
+    }))
+  );
+  return [...Map.groupBy(mentions, ({ text }) => text)].map(([text, found]) => {
+    const args = found.map(({ topic }) => topic);
+    return `a text of the erased records stays in ${
+      counted(sum(found.map(({ count }) => count)), "record")
+    } of ${
+      nameList(args)
+    }, under other keys; erase them, with the other data in them, with ${
+      commandLine({ command: "topic erase", args, flags: { grep: text } })
+    }`;
+  });
 }
 
 function inExports(

@@ -28,26 +28,29 @@ export interface Request {
   } | null;
   /** Whether a derived topic must stay as it is. */
   readonly isExcluded: (topic: string) => boolean;
+  /** A value as JSON if it has a schema; otherwise the stored bytes. */
+  decodedValue(record: PrintedRecord): Promise<Uint8Array | null>;
   /** @param isStrict Whether a record that it cannot compare is an error. */
   newSearch(isStrict?: boolean): RecordSearch;
 }
 
-/** Applies `onMatch` to each record that passes a filter. */
+/** Reports the result of a filter for each record. */
 export function observed(
   filter: RecordFilter,
-  onMatch: (record: PrintedRecord) => void,
+  onResult: (
+    record: PrintedRecord,
+    isMatch: boolean,
+  ) => Promise<void> | undefined,
 ): RecordFilter {
   return (record) => {
-    const note = (isMatch: boolean): boolean => {
-      if (isMatch) onMatch(record);
-      return isMatch;
-    };
+    const note = (isMatch: boolean): boolean | Promise<boolean> =>
+      onResult(record, isMatch)?.then(() => isMatch) ?? isMatch;
     const result = filter(record);
     return result instanceof Promise ? result.then(note) : note(result);
   };
 }
 
-/** The conditions of the request. */
+/** The conditions of the request. A record that cannot be compared does not pass, and `search` counts it. */
 export function conditionFilter(
   { hasTextKeys }: Request,
   search: RecordSearch,
@@ -56,7 +59,19 @@ export function conditionFilter(
     const key = hasTextKeys && record.key !== null
       ? withoutWindow(record.key)
       : record.key;
-    return search.finds(key === record.key ? record : { ...record, key });
+    const { unreadCount } = search;
+    const skipUnread = (error: unknown): false => {
+      if (search.unreadCount === unreadCount) throw error;
+      return false;
+    };
+    try {
+      const found = search.finds(
+        key === record.key ? record : { ...record, key },
+      );
+      return found instanceof Promise ? found.catch(skipUnread) : found;
+    } catch (error) {
+      return skipUnread(error);
+    }
   };
 }
 
@@ -82,10 +97,11 @@ export class Originals {
 /** Selects the dead letter of a selected record, and one whose copy matches although its original has expired. */
 export function deadLetterFilter(
   request: Request,
+  search: RecordSearch,
   sources: ReadonlySet<string>,
   originals: Originals,
 ): RecordFilter {
-  const matches = conditionFilter(request, request.newSearch());
+  const matches = conditionFilter(request, search);
   const { start, end } = request.offsets;
   return (letter) => {
     const source = deadLetterSource(letter.headers);
@@ -103,25 +119,32 @@ export function deadLetterFilter(
 
 /** Selects in a topic that an application writes. */
 export class StateSelection {
-  /** The records of other keys that name the customer in their value. */
-  mentionCount = 0;
+  /** How many records of other keys have each text of the customer: her id in quotes, or a private text. */
+  readonly mentionCounts = new Map<string, number>();
+  /** Whether the customer is a number that may be another id in this topic. */
+  readonly isAmbiguous: boolean;
   readonly #request: Request;
   readonly #footprint: Footprint;
+  readonly #isNamed: boolean;
   readonly #isTable: boolean;
-  /** Whether the customer may be the topic's key, even if she is not the key of the named topics. */
-  readonly #mayBeKey: boolean;
-  readonly #isAmbiguous: boolean;
-  #hasMatch = false;
+  /** Whether the customer may be the topic's key. */
+  #mayBeKey = true;
+  /** Whether a record that is no recognized copy matches. */
+  #hasGuess = false;
   #isConfirmed = false;
+  #isDisputed = false;
+  #hasCopyUnderOtherKey = false;
 
   constructor(
     request: Request,
     footprint: Footprint,
-    { isNamed, isTable, mayBeRekeyed }: {
+    { isNamed, hasNamedInput, isTable, mayBeRekeyed }: {
       readonly isNamed: boolean;
+      /** Whether the request names a topic that no application writes. */
+      readonly hasNamedInput: boolean;
       /** See `Footprint.hasCopy`. */
       readonly isTable: boolean;
-      /** Whether the topic may have other keys than the named topics have. */
+      /** Whether a state topic may have other keys than the customer. An output always may. */
       readonly mayBeRekeyed: boolean;
     },
   ) {
@@ -131,29 +154,58 @@ export class StateSelection {
       : isNumeric(identity.text);
     this.#request = request;
     this.#footprint = footprint;
+    this.#isNamed = isNamed;
     this.#isTable = isTable;
-    this.#mayBeKey = !isNumber || isNamed || mayBeRekeyed;
-    // In a named topic, `--key` and `--grep` mean what they say.
-    this.#isAmbiguous = isNumber &&
-      (isNamed ? identity?.isKey === false : mayBeRekeyed || identity === null);
+    // `--grep` means what it says in a named topic, and so does `--key` in one that is named without its input.
+    this.isAmbiguous = isNumber &&
+      (isNamed
+        ? identity !== null && (hasNamedInput || !identity.isKey)
+        : mayBeRekeyed || identity === null);
   }
 
-  /** Whether its matches are by a number alone, and none has the timestamp of a selected record. */
+  /** Whether it matches by a number alone, and the timestamps do not show that the number is the customer. */
   get isDoubtful(): boolean {
-    return this.#isAmbiguous && this.#hasMatch && !this.#isConfirmed;
+    return this.isAmbiguous && this.#hasGuess &&
+      (!this.#isConfirmed || this.#isDisputed);
+  }
+
+  /**
+   * Stops matching by key if the customer's records have other keys, as in a join by order.
+   *
+   * @returns Whether the topic must be searched again.
+   */
+  ruleOutKey(): boolean {
+    if (!this.isDoubtful || !this.#hasCopyUnderOtherKey) return false;
+    this.#mayBeKey = this.#hasGuess = this.#hasCopyUnderOtherKey = false;
+    this.mentionCounts.clear();
+    return true;
   }
 
   readonly filter: RecordFilter = (record) => {
     const footprint = this.#footprint;
-    const isMatch = footprint.hasCopy(record, this.#isTable) ||
-      (this.#mayBeKey || footprint.isSourceKey) &&
-        footprint.hasKeyOf(record) ||
+    const hasKey = this.#mayBeKey && footprint.hasKeyOf(record);
+    const isCopy = footprint.hasCopy(record, this.#isTable) ||
+      this.#isNamed && footprint.hasFieldOf(record);
+    const hasNumber = hasKey ||
       this.#request.grep?.search.finds(record) === true;
-    if (!isMatch && footprint.isNamedIn(record)) this.mentionCount++;
-    if (isMatch && record.value !== null) {
-      this.#hasMatch = true;
-      this.#isConfirmed ||= footprint.hasTimestampOf(record);
+    const mention = isCopy || hasNumber
+      ? undefined
+      : footprint.isNamedIn(record)
+      ? JSON.stringify(this.#request.identity!.text)
+      : footprint.privateTexts.find(record.value);
+    if (mention !== undefined) {
+      this.mentionCounts.set(
+        mention,
+        (this.mentionCounts.get(mention) ?? 0) + 1,
+      );
     }
-    return isMatch;
+    this.#hasCopyUnderOtherKey ||= this.#mayBeKey && !hasNumber &&
+      (isCopy || mention !== undefined);
+    if (hasNumber && record.value !== null) {
+      this.#isConfirmed ||= isCopy || footprint.hasTimestampOf(record);
+      this.#hasGuess ||= !isCopy;
+      this.#isDisputed ||= !isCopy && footprint.isDisputed(record);
+    }
+    return isCopy || hasNumber;
   };
 }

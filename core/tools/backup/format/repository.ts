@@ -26,7 +26,7 @@ import {
   type ObjectStore,
 } from "../../../platform/objects/object_store.ts";
 import { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
-import { CorruptBackupError } from "../errors.ts";
+import { CorruptBackupError, WrongKeyError } from "../errors.ts";
 import { type Job, RetryError, retrying } from "../../transfer/retries.ts";
 import type { BackupKey } from "./encryption.ts";
 import {
@@ -396,7 +396,7 @@ export class Repository {
       : keyId === "plain"
       ? "are not encrypted: omit --key-file, or use another location"
       : `are encrypted with key ${keyId}, but --key-file has key ${this.key.id}`;
-    throw new UsageError(`the backups in ${this.url} ${reason}`);
+    throw new WrongKeyError(`the backups in ${this.url} ${reason}`);
   }
 
   #corrupt(key: string, problem: string): CorruptBackupError {
