@@ -259,7 +259,7 @@ Deno.test("flags name and type the columns, and all files get the same types", (
     const mixed = await kq(["produce", "t", ...parts, "-i", "parquet"]);
     match(
       mixed.stderr,
-      /3.jsonl.parquet has \w+ where the files before it have \w+.*nothing was sent/,
+      /3.jsonl.parquet has \w+ where the files before it have \w+, in column ZIP.*nothing was sent/,
     );
     equal(mixed.exitCode, 1);
   }));

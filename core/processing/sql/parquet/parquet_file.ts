@@ -21,7 +21,7 @@ import {
 import type { Scan, ValueRange } from "../batch/table.ts";
 import { type Assembler, assemblersOf } from "./assembly.ts";
 import type { ByteSource, Leaf } from "./leaf.ts";
-import { type ScalarOf, scalarOf } from "./scalars.ts";
+import { ONLY_NULLS, type ScalarOf, scalarOf } from "./scalars.ts";
 
 /** Consecutive rows, and the number of the first among all rows of the table. */
 export interface RowBatch {
@@ -143,10 +143,10 @@ export async function* readBatches<T>(
   convert: (batch: ColumnBatch) => T,
   scan?: Scan,
 ): AsyncGenerator<T, number> {
-  // One for each column of the table; `null` if the file lacks it.
+  // One for each column of the table; `null` if the file has no values of it.
   const readers = columns.map((column, index) => {
     const at = fields.findIndex(({ name }) => name === column.name);
-    if (at < 0) return null;
+    if (at < 0 || fields[at].type === ONLY_NULLS) return null;
     return {
       ...assemblers[at],
       index,

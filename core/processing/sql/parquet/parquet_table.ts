@@ -4,7 +4,7 @@
 import { castTo } from "../../values/cast.ts";
 import { looksLikeDate } from "../../values/iso_time.ts";
 import {
-  mergeFields,
+  mergeTypes,
   renamedField,
   widerType,
 } from "../../values/merge_types.ts";
@@ -27,7 +27,7 @@ import {
   type RowBatch,
   rowsOf,
 } from "./parquet_file.ts";
-import type { ScalarOf } from "./scalars.ts";
+import { ONLY_NULLS, type ScalarOf } from "./scalars.ts";
 
 export interface ParquetTable {
   readonly columns: readonly Field[];
@@ -117,16 +117,30 @@ function addFileColumns(
   name: string,
   fields: readonly Field[],
 ): Field[] {
-  const widen = (known: SqlType, added: SqlType): SqlType => {
-    const type = widerType(known, added);
-    // STRING is also the result for types that have nothing in common.
-    if (type !== STRING || known.kind === added.kind) return type;
-    throw new RecordError(
-      `${name} has ${typeText(added)} where the files before it have ` +
-        `${typeText(known)}; read them separately`,
-    );
-  };
-  return mergeFields(columns, fields, { addsFields: true, others: widen });
+  const merged = new Map(columns.map((column) => [column.name, column]));
+  for (const field of fields) {
+    const widen = (known: SqlType, added: SqlType): SqlType => {
+      const type = widerType(known, added);
+      // STRING is also the result for types that have nothing in common.
+      if (type !== STRING || known.kind === added.kind) return type;
+      throw new RecordError(
+        `${name} has ${typeText(added)} where the files before it have ` +
+          `${typeText(known)}, in column ${
+            field.spelling ?? field.name
+          }; read them separately`,
+      );
+    };
+    const column = merged.getOrInsert(field.name, field);
+    if (column === field || field.type === ONLY_NULLS) continue;
+    const type = column.type === ONLY_NULLS
+      ? field.type
+      : mergeTypes(column.type, field.type, {
+        addsFields: true,
+        others: widen,
+      });
+    merged.set(field.name, { ...column, type });
+  }
+  return [...merged.values()];
 }
 
 function columnName(name: string): string {

@@ -33,6 +33,9 @@ export interface Scalar {
 
 export type ScalarOf = (element: SchemaElement) => Scalar;
 
+/** Of a column that has only nulls, as pandas writes it. It fits the type in any other file. Test for it by identity. */
+export const ONLY_NULLS: SqlType = { kind: "INT" };
+
 const DIGITS: Readonly<Record<string, 3 | 6 | 9>> = {
   MILLIS: 3,
   MICROS: 6,
@@ -93,6 +96,8 @@ export function scalarOf(element: SchemaElement): Scalar {
     };
   }
   switch (meaning) {
+    case "NULL":
+      return plain(ONLY_NULLS);
     case "DATE":
       return plain({ kind: "DATE" });
     case "TIME":
