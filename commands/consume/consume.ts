@@ -48,15 +48,16 @@ export default withBackupSource(command({
 
     A failed batch is retried, and then halved until one record is left, so the command should load
     all of a batch or nothing. The records before that record are committed, and kq stops. With
-    --dead-letter-topic it continues, if a later record succeeds. If the next 100 fail too, kq assumes
-    an outage and waits, with --until-end for about three minutes. A record that --reject-code rejects
-    becomes a dead letter at once.
+    --dead-letter-topic it continues, if a later record succeeds, or an empty batch if there is no
+    later record. If the next 100 fail too, kq assumes an outage and waits, with --until-end for about
+    three minutes. A record that --reject-code rejects becomes a dead letter at once.
 
     --last compares the last N records of each partition. With a search or a range, it
     compares all records that match.
 
     A read without an end waits through an outage of the brokers or the schema registry, unless you
-    pass --timeout. SIGTERM ends it with exit code 0. A read that is stopped before its end exits with 130.
+    pass --timeout. SIGTERM ends it with exit code 0. A read that is stopped before its end exits with
+    130, or with 143 after SIGTERM.
 
     With --share, a new group starts at the end. --from-beginning sets the group's
     share.auto.offset.reset=earliest, and --until-end waits until the group has no lag. A group

@@ -11,10 +11,12 @@ class Database {
   runCount = 0;
   isDown = false;
   badCode = 3;
+  skipsEmptyBatch = false;
 
   readonly job = (input: string): number => {
     this.runCount++;
     const lines = input.split("\n").slice(0, -1);
+    if (lines.length === 0 && this.skipsEmptyBatch) return 0;
     if (this.isDown) return 2;
     if (lines.some((line) => line.startsWith("bad"))) return this.badCode;
     this.rows.push(...lines);
@@ -102,11 +104,56 @@ Deno.test(
 );
 
 Deno.test(
-  "runs that each find one record do not move a topic into dead letters during an outage",
+  "the only record of a quiet topic outlasts an outage",
+  withLines(["a"], async (cluster, machine, database) => {
+    database.isDown = true;
+    const nightly = machine.consume(`${PARK} --until-end -- cat`, database);
+    equal(await nightly.ended, 1);
+    const { ended, process } = machine.consume(`${PARK} -- cat`, database);
+    await cluster.sleep(MINUTE_MS);
+    database.isDown = false;
+    await cluster.sleep(3 * MINUTE_MS);
+    process.signal("SIGTERM");
+    equal(await ended, 0);
+    deepEqual(database.rows, ["a"]);
+    equal(await deadLetters(cluster), "");
+  }),
+);
+
+Deno.test(
+  "a redrive does not take a key back to an older value, unless --outdated asks for it",
+  withLines(["a"], async (cluster, machine, database) => {
+    const lines = "old:bad1\ngone:bad2\nlast:bad3\nold:b\ngone:\n";
+    await cluster.kq("produce t -k : -Z", lines);
+    const { ended } = machine.consume(`${PARK} --until-end -- cat`, database);
+    equal(await ended, 0);
+    const appended = () => cluster.kq("consume t -g db --until-end");
+    match(
+      (await cluster.attempt("queue redrive dead")).stderr,
+      /a loader's dead letter needs --group db/,
+    );
+    for (const flags of [" --dry-run", " --yes", " --source t"]) {
+      const { exitCode, stderr } = await cluster.attempt(
+        `queue redrive dead --group db${flags}`,
+      );
+      equal(exitCode, 1);
+      match(
+        stderr,
+        /dead:0 offset 0: not sent: its key has a newer record at t:0 offset 4.*--outdated \(the first of 2 /,
+      );
+    }
+    equal(await appended(), "bad3\n");
+    await cluster.kq("queue redrive dead --group db --outdated");
+    equal(await appended(), "bad1\nbad2\n");
+  }),
+);
+
+Deno.test(
+  "if the command skips an empty batch, runs that each find one record do not move a topic into dead letters during an outage",
   withLines(["a"], async (cluster, machine, database) => {
     const run = () =>
       machine.consume(`${PARK} --until-end -- cat`, database).ended;
-    database.isDown = true;
+    database.isDown = database.skipsEmptyBatch = true;
     equal(await run(), 0);
     await cluster.kq("produce t", "b\n");
     equal(await run(), 1);
@@ -167,7 +214,7 @@ Deno.test(
     await cluster.sleep(MINUTE_MS);
     const { runCount } = database;
     process.signal("SIGTERM");
-    equal(await Promise.race([ended, cluster.sleep(2000)]), 130);
+    equal(await Promise.race([ended, cluster.sleep(2000)]), 143);
     equal(database.runCount, runCount);
   }),
 );

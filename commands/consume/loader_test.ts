@@ -59,7 +59,7 @@ Deno.test(
     const { ended, process } = machine.consume(`${LOAD} -- cat`, slow);
     await cluster.sleep(5000);
     process.signal("SIGTERM");
-    equal(await ended, 130);
+    equal(await ended, 143);
     equal(await cluster.kq("consume t -g db --until-end"), "c\nd\ne\n");
   }),
 );

@@ -29,7 +29,7 @@ import type { Producer } from "../../core/client/producer.ts";
 import { MIB } from "../../core/platform/base/units.ts";
 import {
   copyIn,
-  type Originals,
+  Originals,
   type Restored,
   retainedBytes,
 } from "./_originals.ts";
@@ -41,6 +41,7 @@ import {
   deniedGroups,
   requireOnTopics,
 } from "../../core/tools/access/permissions.ts";
+import { newerOffsets } from "./_newer_records.ts";
 import { UnsentLetters } from "./_unsent.ts";
 import { RedriveChecks } from "./_redrive_checks.ts";
 import { notChecked } from "../../core/tools/cli/check_result.ts";
@@ -51,7 +52,8 @@ const COUNT_HEADER = "kq.redrive.count";
 
 interface RedriveOptions extends NamedSources {
   readonly consumer: Consumer;
-  readonly originals: Originals;
+  /** Reads the source topics. */
+  readonly sourceConsumer: Consumer;
   /** `null` in a dry run. */
   readonly producer: Producer | null;
 
@@ -65,6 +67,8 @@ interface RedriveOptions extends NamedSources {
   readonly isTracked: boolean;
   /** Whether the dead letters that the progress has are sent too. */
   readonly sendsAgain: boolean;
+  /** Whether a loader's dead letter is sent although its key has a newer record. */
+  readonly sendsOutdated: boolean;
   readonly yes: boolean;
   /** The consumer group that records the progress. */
   readonly progressGroup: string;
@@ -100,6 +104,7 @@ export class Redrive {
   readonly #options: RedriveOptions;
   readonly #admin: Admin;
   readonly #sources: SourceCheck;
+  readonly #originals: Originals;
   readonly #checks: RedriveChecks;
   #chosenCount = 0;
 
@@ -108,6 +113,7 @@ export class Redrive {
     this.#options = options;
     this.#admin = new Admin(options.consumer.cluster);
     this.#sources = new SourceCheck(this.#admin, options);
+    this.#originals = new Originals(options.sourceConsumer);
     this.#checks = new RedriveChecks(context, this.#admin, {
       yes: options.yes,
       "dry-run": options.producer === null,
@@ -283,7 +289,7 @@ export class Redrive {
   async #choose(
     letter: PrintedRecord,
   ): Promise<Pick<Chosen, "source" | "restored"> | null> {
-    const { groups, search, originals, target, sourceTopics } = this.#options;
+    const { groups, search, target, sourceTopics } = this.#options;
     const source = deadLetterSource(letter.headers) ??
       librarySource(letter.headers);
     if (groups.length > 0 && !groups.includes(source?.group ?? "")) {
@@ -298,7 +304,7 @@ export class Redrive {
         ? this.#options.sendsAnyRecord
         : source.library !== undefined);
     const restored = source && problem === null
-      ? await originals.restore(letter, source)
+      ? await this.#originals.restore(letter, source)
       : isSelfContained
       ? copyIn(letter, source)
       : null;
@@ -347,11 +353,43 @@ export class Redrive {
     return { source, restored };
   }
 
+  /** The jobs of a share group have no order, so only a loader's records can be outdated. */
+  async #withoutOutdated(
+    chosen: readonly Chosen[],
+  ): Promise<readonly Chosen[]> {
+    const { sourceConsumer, sendsOutdated, target } = this.#options;
+    if (sendsOutdated) return chosen;
+    const records = chosen.flatMap(({ letter, source, restored: { key } }) =>
+      source?.isOfLoader && key !== null &&
+        (target ?? source.topic) === source.topic
+        ? [{ ...source, key, letter }]
+        : []
+    );
+    const outdated = new Set<PrintedRecord>();
+    const { interrupted } = this.#context;
+    for (
+      const [{ letter, topic, partition }, offset] of await newerOffsets(
+        sourceConsumer,
+        records,
+        interrupted,
+      )
+    ) {
+      outdated.add(letter);
+      this.#fail(
+        letter,
+        `not sent: its key has a newer record at ${topic}:${partition} offset ${offset}, which it would replace in a table; to send it anyway, pass --outdated`,
+        "outdated",
+      );
+    }
+    return chosen.filter(({ letter }) => !outdated.has(letter));
+  }
+
   async #send(
     place: TopicPartition,
-    chosen: readonly Chosen[],
+    candidates: readonly Chosen[],
     progress: RedriveProgress,
   ): Promise<void> {
+    const chosen = await this.#withoutOutdated(candidates);
     if (chosen.length === 0) return;
     const { producer, target, isTracked, progressGroup } = this.#options;
     const topics = chosen.map(({ source }) => target ?? source!.topic);

@@ -1,6 +1,7 @@
 // Checks the source that a dead letter names. Any producer of the dead-letter topic can write
 // its headers, and a redrive reads and writes that source with the operator's permissions.
 
+import { quoted } from "../../core/platform/base/command_call.ts";
 import { errorText } from "../../core/tools/cli/item_errors.ts";
 import {
   DEAD_LETTER_TOPIC,
@@ -27,7 +28,7 @@ export class SourceCheck {
 
   /** @returns Why the source must not be read or written; `null` if it may. */
   async problemOf(
-    { topic, group, library }: DeadLetterSource,
+    { topic, group, library, isOfLoader }: DeadLetterSource,
     deadLetterTopic: string,
   ): Promise<string | null> {
     if (this.#named.sourceTopics.includes(topic)) return null;
@@ -35,6 +36,9 @@ export class SourceCheck {
       return `nothing confirms the headers of ${library}`;
     }
     if (group === null) return "it names no share group";
+    if (isOfLoader && !this.#named.groups.includes(group)) {
+      return `a loader's dead letter needs --group ${quoted(group)}`;
+    }
     if (!this.#topics.has(group)) {
       this.#topics.set(group, await this.#topicsOf(group, deadLetterTopic));
     }

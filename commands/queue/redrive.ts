@@ -22,7 +22,6 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import { createProducer } from "../../core/client/producer.ts";
-import { Originals } from "./_originals.ts";
 import { Redrive } from "./_redrive.ts";
 import { RecordSearch } from "../../core/tools/registry/record_search.ts";
 import { contentFlags } from "../../core/tools/cli/args/content_flags.ts";
@@ -42,6 +41,7 @@ const SELECTING_FLAGS = [
   "any-record",
   "source",
   "again",
+  "outdated",
 ] as const;
 
 export default command({
@@ -52,7 +52,8 @@ export default command({
     Any producer can write a dead letter's headers, so its source must be a topic that its share
     group reads. The dead letters of a loader (kq consume --dead-letter-topic) need its group in
     --group. If the record is gone there, the dead letter's copy is sent only with --source or
-    --to.
+    --to. A loader's dead letter is not sent if its key has a newer record in the partition, because
+    a table would go back to the old value. To find out, kq reads the partition from that record on.
 
     The dead letters of Spring Kafka, Kafka Connect and Kafka Streams are sent only with --source or
     --to, and without their error headers. A record without the headers of a dead letter needs --to,
@@ -127,6 +128,10 @@ export default command({
       value: "TOPIC",
       doc:
         "Trust dead letters that name this source topic, including their copy of the record",
+    },
+    outdated: {
+      kind: "switch",
+      doc: "Also send a loader's dead letters whose key has a newer record",
     },
     "progress-group": {
       kind: "text",
@@ -204,7 +209,7 @@ export default command({
       : new ProgressLock(context, consumer.cluster, progressGroup, config);
     const redrive = new Redrive(context, {
       consumer,
-      originals: new Originals(sources),
+      sourceConsumer: sources,
       producer,
       groups: flags.group,
       sourceTopics: flags.source,
@@ -219,6 +224,7 @@ export default command({
       countMax: flags["max-messages"] ?? Infinity,
       isTracked: !flags.untracked,
       sendsAgain: flags.again,
+      sendsOutdated: flags.outdated,
       yes: flags.yes,
     });
     try {

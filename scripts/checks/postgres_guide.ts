@@ -91,7 +91,7 @@ try {
   equal(await count(), "999");
 
   await process.end("SIGINT");
-  await produce(order(7, {}), order(8, {}), order(9, {}));
+  await produce(order(7, {}));
   const down = await loadWith(parking);
   equal(down.exitCode, 1);
   match(

@@ -14,6 +14,7 @@ import { ExitError } from "../cli/usage_error.ts";
 import { hasName } from "../inventory/read_errors.ts";
 import {
   DEAD_LETTER_PREFIX,
+  LOADER_HEADER,
   RECORD_BYTES_MAX,
 } from "../queues/dead_letters.ts";
 import type { MemberCalls } from "../sinks/member_calls.ts";
@@ -70,6 +71,7 @@ export class DeadLetterTopic {
         deliveryCount,
         reason,
       }),
+      LOADER_HEADER,
     ];
     await this.calls.retrying(() =>
       producer.send({ topic: this.name, key, value, headers })

@@ -5,6 +5,7 @@
 //   3. Without a dead-letter topic, that record is retried, and then stops the loader.
 //   4. With one, the record must be told from an outage. So the following records are tried one
 //      by one. If one succeeds, the target works, and the failed records get a last attempt.
+//      If no record follows, an empty batch takes its place.
 //
 // If such a last attempt succeeds, the outage has ended in the middle of step 4. The record that
 // was loaded early is then loaded again in its place, so that the target ends in the right state.
@@ -59,8 +60,9 @@ export class LoadQueue<T extends { readonly sizeBytes: number }> {
   /** Not yet loaded, in the order in which they were read. */
   readonly records: T[] = [];
   /**
-   * Whether a record has become a dead letter with no other record to compare it with, and no run has
-   * succeeded since. A second one may not follow, or a slow topic would be lost record by record.
+   * Whether a record has become a dead letter with only an empty batch to compare it with, and no record
+   * has succeeded since. A command may skip its target for an empty batch, so a second one may not follow:
+   * a slow topic would be lost record by record.
    */
   isTargetInDoubt = false;
   readonly #rules: LoadRules;
@@ -153,15 +155,14 @@ export class LoadQueue<T extends { readonly sizeBytes: number }> {
     if (!hasDeadLetters || isAlone && mayRetry) {
       return this.#setback(failure, 1, mayRetry ? this.#retryDelayMs() : null);
     }
-    if (isRejected || isAlone && !this.isTargetInDoubt) {
-      this.isTargetInDoubt ||= !isRejected;
+    if (isRejected) {
       await this.#park(failure, this.#failureCount);
       return null;
     }
     // The last attempt is kept for the time after another record's success.
     if (this.#failureCount < ATTEMPTS - 1) return null;
     this.#roundCount++;
-    if (await this.#probe()) return null;
+    if (await (isAlone ? this.#probeEmpty() : this.#probe())) return null;
     const delayMs = Math.max(
       retryDelayMs(this.#roundCount, true, backoffMaxMs),
       OUTAGE_DELAY_MIN_MS,
@@ -191,6 +192,18 @@ export class LoadQueue<T extends { readonly sizeBytes: number }> {
       if (failure.code === null && index >= this.#roundCount) break;
     }
     return false;
+  }
+
+  /** Step 4 for the only record. @returns Whether the target seems to work. */
+  async #probeEmpty(): Promise<boolean> {
+    if (this.isTargetInDoubt) return false;
+    if ((await this.#effects.run([])).type !== "accept") return false;
+    const attemptCount = this.#failureCount + 1;
+    const failure = await this.#load(1);
+    if (failure === null) return true;
+    this.isTargetInDoubt = true;
+    await this.#park(failure, attemptCount);
+    return true;
   }
 
   /** Gives the failed records before a loaded one their last attempt. */

@@ -16,11 +16,18 @@ export const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 export const USUAL_PREFIX = "dlq.";
 
 export const DEAD_LETTER_PREFIX = "__dlq.errors.";
+/** Marks the dead letters of a loader, whose group is no share group. */
+export const LOADER_HEADER: PrintedHeader = {
+  key: `${DEAD_LETTER_PREFIX}kq.loader`,
+  value: null,
+};
 
 /** Where a dead letter came from, and why. */
 export interface DeadLetterSource {
-  /** The library that wrote it; absent if a broker did, for a share group. */
+  /** The library that wrote it; absent if a broker or a loader did. */
   readonly library?: string;
+  /** Whether `kq consume --dead-letter-topic` wrote it. */
+  readonly isOfLoader?: true;
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -60,6 +67,8 @@ export function deadLetterSource(
     group: text("group"),
     deliveryCount: integer("delivery.count"),
     reason: text("message"),
+    ...headers.some(({ key }) => key === LOADER_HEADER.key) &&
+      { isOfLoader: true },
   };
 }
 
