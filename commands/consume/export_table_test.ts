@@ -211,6 +211,61 @@ Deno.test("members that meet a new field at the same time agree on its type", ()
     );
   }));
 
+/** Writes one Avro record to `t`. */
+async function produceAvro(cluster: CommandCluster): Promise<void> {
+  cluster.writeFile(
+    "/r.avsc",
+    '{"type":"record","name":"R","fields":[{"name":"id","type":"long"}]}',
+  );
+  await cluster.kq("produce t --schema /r.avsc", '{"id":7}\n');
+}
+
+Deno.test(
+  "a user who may not read the schemas gets an error, and no table of undecoded bytes",
+  withTopic(async (cluster) => {
+    await produceAvro(cluster);
+    await cluster.kq("acl add tenant read --topic t --group lake");
+    const run = () => cluster.attempt(TABLE, { user: "tenant" });
+    const { exitCode, stderr } = await run();
+    equal(exitCode, 1);
+    match(stderr, /schemas of the values of t: .*may not read _schemas/);
+    await cluster.kq("acl add tenant read --topic _schemas");
+    equal((await run()).exitCode, 0);
+    deepEqual(await select(cluster, "id, _raw"), [[7, null]]);
+  }),
+);
+
+Deno.test(
+  "an export of decoded values loads back only with a flag that says how to encode them",
+  withTopic(async (cluster) => {
+    await produceAvro(cluster);
+    await cluster.kq(`${EXPORT} --decode auto`);
+    await cluster.kq(
+      "consume t --until-end --decode value -o parquet --output-to /t.parquet",
+    );
+    await cluster.kq("topic create plain -p 1");
+    for (
+      const input of [
+        "/lake -i ndjson",
+        "/lake/t-0-000000000000-000000000000.ndjson -i ndjson",
+        "/t.parquet -i parquet",
+      ]
+    ) {
+      const { exitCode, stderr } = await cluster.attempt(
+        `produce plain ${input}`,
+      );
+      equal(exitCode, 1);
+      match(stderr, /has the decoded value.*--encode value/);
+      await checkLoad(cluster, `${input} --schema /r.avsc`);
+      await cluster.kq(`produce plain ${input} --encode none`);
+    }
+    equal(
+      await cluster.kq("consume plain --until-end"),
+      '{"id":7}\n'.repeat(3),
+    );
+  }),
+);
+
 Deno.test(
   "each export loads back in the order of its offsets, or the error names the flag",
   withTopic(async (cluster) => {
@@ -254,7 +309,7 @@ Deno.test(
         const text = decodeUtf8(host.readFile(file));
         match(await rejection(`-${flags}`, text), /with -i ndjson/);
       }
-      if (format !== "ndjson" && format !== "parquet") continue;
+      if (right === null) continue;
       await cluster.kq(`${to(`days-${format}`)} --folder-by day`);
       await checkLoad(cluster, `/days-${format} ${right}`);
       const files = ["1970-01-01", "1973-03-03"].map((day) =>

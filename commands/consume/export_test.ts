@@ -243,6 +243,24 @@ Deno.test(
   }),
 );
 
+Deno.test(
+  "a run with another format is rejected, because the earlier files would lack its records",
+  withTopic(async (cluster) => {
+    await cluster.kq(`${PLAIN} --until-end -o csv`);
+    await cluster.kq("produce t", "c\n");
+    const { exitCode, stderr } = await cluster.attempt(
+      `${PLAIN} --until-end -o ndjson`,
+    );
+    equal(exitCode, 2);
+    match(stderr, /has topic t in \.csv files.*pass -o csv/);
+    await cluster.kq(`${PLAIN} --until-end`);
+    deepEqual(Object.keys(filesOf(cluster)), [
+      nameOf(0, 1, "csv"),
+      nameOf(2, 2, "csv"),
+    ]);
+  }),
+);
+
 Deno.test("--folder-by sorts records by their own time, and an unfinished range is completed after a look", () =>
   CommandCluster.run(async (cluster) => {
     const { disk } = cluster.terminal;

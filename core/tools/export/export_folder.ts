@@ -8,9 +8,9 @@ import { quoted } from "../../platform/base/command_call.ts";
 import type { ObjectStore } from "../../platform/objects/object_store.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
-import { ExitError } from "../cli/usage_error.ts";
+import { ExitError, UsageError } from "../cli/usage_error.ts";
 import type { MemberCalls } from "../sinks/member_calls.ts";
-import { LastRanges } from "./file_names.ts";
+import { extensionOf, formatOfExtension, LastRanges } from "./file_names.ts";
 import type { ExportForm, Positions } from "./positions.ts";
 import { type Resumption, resumption } from "./resume.ts";
 
@@ -30,11 +30,14 @@ export class ExportFolder {
     private readonly positions: Positions,
   ) {}
 
-  /** @throws {ExitError} If the folder may hold another topic of the same name. */
+  /** @throws {ExitError} If the folder may hold another topic of the same name, or holds a topic in another format. */
   async startsOf(stored: readonly CommittedOffset[]): Promise<Start[]> {
     const { calls, positions } = this;
     await calls.retrying(() => positions.load());
     const last = await calls.retrying(() => LastRanges.list(this.store));
+    for (const topic of new Set(stored.map(({ topic }) => topic))) {
+      this.#checkFormat(topic, last);
+    }
     const starts = stored.map((committed): Start => {
       const { topic, partition, offset: committedOffset } = committed;
       const topicId = this.topicIdOf(topic);
@@ -74,6 +77,17 @@ export class ExportFolder {
   topicIdOf(topic: string): string | null {
     const id = this.calls.consumer.cluster.metadata.topics.get(topic)?.topicId;
     return id === undefined || id === NO_TOPIC_ID ? null : id;
+  }
+
+  /** Each record is written once, so the files of either format would have a gap. */
+  #checkFormat(topic: string, last: LastRanges): void {
+    const extension = last.newest(topic)?.extension;
+    if ([undefined, extensionOf(this.form.format)].includes(extension)) return;
+    throw new UsageError(
+      `${this.store.url} has topic ${topic} in .${extension} files, which would lack the next records; pass -o ${
+        formatOfExtension(extension!)
+      }, or use another folder and another group`,
+    );
   }
 
   async #check(starts: readonly Start[], last: LastRanges): Promise<void> {

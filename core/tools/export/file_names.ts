@@ -40,8 +40,18 @@ export function fileName(
   const [first, last] = [from, to - 1].map((offset) =>
     String(offset).padStart(12, "0")
   );
-  const extension = /json|ndjson|yaml|csv|parquet/.exec(format)?.[0] ?? "txt";
-  return `${stemOf(topic)}-${partition}-${first}-${last}.${extension}`;
+  return `${stemOf(topic)}-${partition}-${first}-${last}.${
+    extensionOf(format)
+  }`;
+}
+
+export function extensionOf(format: string): string {
+  return /json|ndjson|yaml|csv|parquet/.exec(format)?.[0] ?? "txt";
+}
+
+/** The value of `-o` that writes files with this extension. */
+export function formatOfExtension(extension: string): string {
+  return extensionOf(extension) === "txt" ? "text" : extension;
 }
 
 /** Query engines skip files that begin with `_` or a dot. No topic's name contains `@`. */
@@ -106,10 +116,11 @@ export class LastRanges {
     return last;
   }
 
-  get newest(): ExportedRange | undefined {
-    return [...this.#ranges.values()].sort((a, b) =>
-      b.modifiedMs - a.modifiedMs
-    )[0];
+  /** @param topic Any topic if it is absent. */
+  newest(topic?: string): ExportedRange | undefined {
+    return [...this.#ranges.values()].filter((range) =>
+      topic === undefined || [topic, stemOf(topic)].includes(range.topic)
+    ).sort((a, b) => b.modifiedMs - a.modifiedMs)[0];
   }
 
   of({ topic, partition }: TopicPartition): ExportedRange | undefined {

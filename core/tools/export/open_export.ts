@@ -8,7 +8,11 @@ import type { TopicContents } from "../registry/topic_contents.ts";
 import { Batches } from "../sinks/batch.ts";
 import type { MemberCalls } from "../sinks/member_calls.ts";
 import { ExportFolder } from "./export_folder.ts";
-import { LastRanges, type TimeFolders } from "./file_names.ts";
+import {
+  formatOfExtension,
+  LastRanges,
+  type TimeFolders,
+} from "./file_names.ts";
 import { type FileLimits, FileSink } from "./file_sink.ts";
 import {
   keptRanges,
@@ -85,7 +89,7 @@ function printedFormat(
 
 /** For a folder that 2.0.0 began, or that was copied without `.kq/`. */
 async function formOfFiles(store: ObjectStore): Promise<BegunForm | null> {
-  const { newest } = await LastRanges.list(store);
+  const newest = (await LastRanges.list(store)).newest();
   if (newest === undefined) return null;
   const { extension, timeFolders, names: [name] } = newest;
   if (extension === "parquet") {
@@ -93,8 +97,7 @@ async function formOfFiles(store: ObjectStore): Promise<BegunForm | null> {
     const table = await tableOfObject(store, name);
     if (table !== null) return { format: TABLE, timeFolders, table };
   }
-  const isFormat = /^(ndjson|json|yaml|csv|parquet)$/.test(extension);
-  return { format: isFormat ? extension : "text", timeFolders };
+  return { format: formatOfExtension(extension), timeFolders };
 }
 
 function formOf(

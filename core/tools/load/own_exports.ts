@@ -12,9 +12,10 @@ import type { InputRecord } from "../cli/formats/printed_record.ts";
 import { recordFromJson } from "../cli/formats/record_json.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import { parseFileName } from "../export/file_names.ts";
+import type { ContentFlags } from "../registry/content_access.ts";
 import type { InputFile } from "./input_files.ts";
 
-interface ExportOptions {
+interface ExportOptions extends ContentFlags {
   readonly input: string;
   readonly format: string | undefined;
   readonly separator: string | undefined;
@@ -23,12 +24,13 @@ interface ExportOptions {
   readonly "timestamp-field"?: string;
 }
 
-/** A record, or its line of ndjson. */
+/** A record, or its JSON. */
 type Entry = { readonly offset: number } & (InputRecord | { line: Uint8Array });
 
 type ReadEntries = (source: ByteSource) => AsyncIterable<readonly Entry[]>;
 
 const HEAD_BYTES = 512;
+const [LF, COMMA] = [0x0a, 0x2c];
 const JSON_RECORD =
   /^\{\s*"topic":\s*"[^"]*",\s*"partition":\s*\d+,\s*"offset":\s*(\d+),\s*"timestamp":\s*-?\d+,\s*"timestampType":/;
 const CSV_ROW =
@@ -75,8 +77,37 @@ export class OwnExports {
       ? await this.#parquet(file)
       : await this.#folder(file);
     if (whole !== null) file.positionBytes = NaN;
-    return whole ??
+    const records = whole ??
       (input === "ndjson" ? open() : this.#watched(open(), file.name));
+    return whole !== null || parseFileName(baseName(file.name)) !== null
+      ? this.#encodedAgain(records)
+      : records;
+  }
+
+  /** Stops at a key or value that was exported decoded, unless a flag says how to send it. */
+  #encodedAgain(records: RecordInputs): RecordInputs {
+    const { options } = this, { place } = records;
+    if (
+      (options.encode ?? options.schema ?? options["schema-id"]) !== undefined
+    ) return records;
+    const check = (record: InputRecord | null): InputRecord | null => {
+      for (const side of record?.decoded ?? []) {
+        if (options[`${side}-type`] !== undefined) continue;
+        throw new UsageError(
+          `${place}: the export has the decoded ${side}, not the stored bytes; --encode ${
+            record!.decoded!.length > 1 ? "both" : side
+          } or --${side}-type encodes it again, and --encode none sends it as it is`,
+        );
+      }
+      return record;
+    };
+    return {
+      place,
+      next() {
+        const next = records.next();
+        return next instanceof Promise ? next.then(check) : check(next);
+      },
+    };
   }
 
   async #parquet(file: InputFile): Promise<RecordInputs | null> {
@@ -113,14 +144,11 @@ export class OwnExports {
       if (extension === undefined) continue;
       const name = `${store.url}/${key}`;
       this.#requireInput(name, extension);
-      if (extension !== "ndjson") {
-        throw new UsageError(`${store.url} is a folder; name its files`);
-      }
       sources.push({ name, sizeBytes, read: () => store.get(key) });
     }
     if (sources.length === 0) return null;
     this.#rejectFieldFlags(store.url);
-    return recordsInOrder(sources, ndjsonEntries);
+    return recordsInOrder(sources, jsonEntries);
   }
 
   /** Tests the first value, which is a line or a row. */
@@ -197,19 +225,22 @@ function baseName(path: string): string {
   return path.replace(/^.*[/\\]/s, "");
 }
 
-async function* ndjsonEntries(source: ByteSource): AsyncGenerator<Entry[]> {
+/** Reads ndjson, or an array that has one record in each line, as `-o json` writes it. */
+async function* jsonEntries(source: ByteSource): AsyncGenerator<Entry[]> {
   const bytes = await source.read(0, source.sizeBytes), entries: Entry[] = [];
-  for (let start = 0; start < bytes.length;) {
-    const end = bytes.indexOf(10, start) + 1 || bytes.length;
-    const line = bytes.subarray(start, start = end);
-    const found = JSON_RECORD.exec(
-      decodeUtf8Lossy(line.subarray(0, HEAD_BYTES)),
-    );
+  const isArray = source.name.endsWith(".json");
+  for (let start = 0, number = 1; start < bytes.length; number++) {
+    const end = bytes.indexOf(LF, start) + 1 || bytes.length;
+    let line = bytes.subarray(start, start = end);
+    const head = decodeUtf8Lossy(line.subarray(0, HEAD_BYTES)).trim();
+    if (isArray && (head === "[" || head === "]")) continue;
+    const found = JSON_RECORD.exec(head);
     if (found === null) {
       throw new RecordError(
-        `${source.name}: line ${entries.length + 1} is not an exported record`,
+        `${source.name}: line ${number} is not an exported record`,
       );
     }
+    if (isArray && line.at(-2) === COMMA) line = line.subarray(0, -2);
     entries.push({ offset: Number(found[1]), line });
   }
   yield entries;

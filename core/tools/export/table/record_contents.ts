@@ -2,7 +2,9 @@
 
 import { decodeUtf8, encodeUtf8Pooled } from "../../../platform/base/bytes.ts";
 import type { RegisteredSchema } from "../../../processing/schemas/store.ts";
+import { ExitCode, exitCodeOf } from "../../cli/exit_code.ts";
 import type { Decoded, Side } from "../../cli/formats/content_types.ts";
+import { ExitError } from "../../cli/usage_error.ts";
 import type { TopicContents } from "../../registry/topic_contents.ts";
 import type { KeptRecord } from "../kept_records.ts";
 import { type ColumnType, SCALARS } from "./columns.ts";
@@ -37,6 +39,8 @@ const PLAIN_TYPES: Readonly<Record<string, ColumnType | null>> = {
 export class RecordContents {
   readonly #hasFlags: boolean;
   #schemas: SchemaValues | null = null;
+  /** The subjects that this user is known to be allowed to read. */
+  readonly #visible = new Set<string>();
 
   constructor(private readonly contents: TopicContents) {
     const { key, value } = contents.declared;
@@ -63,6 +67,14 @@ export class RecordContents {
     if (key instanceof Promise) return key.then(again);
     const value = this.contents.decode(record, "value");
     if (value instanceof Promise) return value.then(again);
+    const failed = key?.problem !== undefined
+      ? "key"
+      : value?.problem !== undefined
+      ? "value"
+      : null;
+    if (failed !== null && !this.#visible.has(`${record.topic}-${failed}`)) {
+      return this.#requireVisible(record.topic, failed).then(again);
+    }
     if (this.#schemas === null && (value as Decoded | null)?.schema) {
       return import("./schema_values.ts").then(({ SchemaValues }) => {
         this.#schemas ??= new SchemaValues();
@@ -75,6 +87,18 @@ export class RecordContents {
         ? null
         : value.problem ?? this.#typed(value as Decoded, record),
     };
+  }
+
+  /** Without this check, a missing permission would leave all records undecoded, in files that are never rewritten. */
+  async #requireVisible(topic: string, side: Side): Promise<void> {
+    await this.contents.of(topic, side).catch((error) => {
+      if (exitCodeOf(error) === ExitCode.NOT_FOUND) return;
+      throw new ExitError(
+        exitCodeOf(error),
+        `cannot look up the schemas of the ${side}s of ${topic}: ${error.message}; if they have no schema, pass --${side}-type`,
+      );
+    });
+    this.#visible.add(`${topic}-${side}`);
   }
 
   #typed(
