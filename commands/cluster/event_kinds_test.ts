@@ -449,7 +449,8 @@ scene("transactions", {
 scene("a crash and a restart, each listed once", {
   "broker-unreachable": /broker 3: /,
   "broker-stopped": /^.*broker 3: .*without a controlled shutdown$/,
-  "broker-crashed": /^.*broker 3: .*was last alive at \S+$/,
+  "broker-crashed":
+    /^.*broker 3: .*was last alive at \S+; only its process ended$/,
   "broker-started": /^(.*\n){3}.*broker 3: .*$/,
   "leader-changed": [
     /orders:0: failover from broker 3: its process exited/,

@@ -13,6 +13,7 @@ import { replaceFileUnsynced } from "../../../platform/host/replace_file.ts";
 import { eventFacts } from "../../../platform/logging/events.ts";
 import { WARN } from "../../../platform/logging/logger.ts";
 import type { EventHistory } from "../../../platform/monitor/event_history.ts";
+import type { LogDirectory } from "../../../log/directories/log_directory.ts";
 import { writerOf } from "../../../log/writer/queued_disk.ts";
 import type { BrokerView } from "../../api/broker.ts";
 import {
@@ -27,6 +28,8 @@ import {
 
 /** How often an idle broker updates the header, and a busy broker syncs the file. */
 const ALIVE_INTERVAL_MS = 5 * SECOND_MS;
+/** How often an idle broker syncs the header. The kernel's own writeback can be minutes late. */
+const IDLE_SYNC_INTERVAL_MS = 20 * SECOND_MS;
 const RETRY_MS = 30 * SECOND_MS;
 /** The file is rewritten when it has more than twice the history's size, plus this. */
 const SLACK_BYTES = 256 * KIB;
@@ -82,7 +85,10 @@ export class EventFile {
       nowMs - this.#writtenMs >= ALIVE_INTERVAL_MS;
     if (!isDue || nowMs - this.#failedMs < RETRY_MS) return;
     this.#save(true);
-    if (nowMs - this.#syncedMs >= ALIVE_INTERVAL_MS) this.#sync();
+    const intervalMs = this.#open?.hasUnsyncedEvents
+      ? ALIVE_INTERVAL_MS
+      : IDLE_SYNC_INTERVAL_MS;
+    if (nowMs - this.#syncedMs >= intervalMs) this.#sync();
   }
 
   /** @param isShutdown False if the next start must report a crash. */
@@ -112,7 +118,7 @@ export class EventFile {
         : `and was last alive at ${
           new Date(aliveMs).toISOString().slice(0, 19)
         }Z`
-    }`;
+    }${lacksMarker ? `; ${extentOf(used)}` : ""}`;
     logger(
       `The broker's previous run ${what}`,
       eventFacts({
@@ -207,10 +213,9 @@ export class EventFile {
     return open;
   }
 
-  /** A sign of life alone is left to the kernel's writeback. */
   #sync(): void {
     const open = this.#open;
-    if (!open?.hasUnsyncedEvents) return;
+    if (open === null) return;
     open.hasUnsyncedEvents = false;
     const { clock, disk } = this.#broker.host;
     this.#syncedMs = clock.monotonicMs();
@@ -246,6 +251,13 @@ export class EventFile {
     this.#isFailing = true;
     this.#failedMs = clock.monotonicMs();
   }
+}
+
+/** What else has failed. Some systems cannot prove that only the process has ended. */
+function extentOf(directories: readonly LogDirectory[]): string {
+  return directories.every(({ replayed }) => replayed.lastStop === "killed")
+    ? "only its process ended"
+    : "its machine or its disk may have failed";
 }
 
 /** The newest file of a broker's log directories. After a failure of the first directory, another has it. */

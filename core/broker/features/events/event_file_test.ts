@@ -85,7 +85,26 @@ test("a kill keeps the events, and the start says when the broker was last alive
   const [crash] = await events("--since 1m --kind broker-crashed");
   const earlyMs = killedMs - Date.parse(crash.time);
   ok(earlyMs >= 0 && earlyMs <= 6000, `${earlyMs} ms`);
-  match(crash.cause, new RegExp(`last alive at ${crash.time.slice(0, 19)}Z$`));
+  match(
+    crash.cause,
+    new RegExp(
+      `last alive at ${crash.time.slice(0, 19)}Z; only its process ended$`,
+    ),
+  );
+});
+
+test("after a power failure, an idle broker's last sign of life is at most half a minute early", async ({ world, wait, events }) => {
+  for (const idleSeconds of [600, 107, 119]) {
+    await wait(idleSeconds);
+    const failedMs = world.machine(1).host.clock.wallMs();
+    world.machine(1).crash("power", "lost");
+    world.machine(1).restart();
+    await world.start([1]);
+    const crash = (await events("--kind broker-crashed")).at(-1)!;
+    const earlyMs = failedMs - Date.parse(crash.time);
+    ok(earlyMs >= 0 && earlyMs <= 30_000, `${earlyMs} ms`);
+    match(crash.cause, /Z; its machine or its disk may have failed$/);
+  }
 });
 
 test("a clean restart is no crash, also after an earlier crash", async ({ world, wait, events }) => {
@@ -147,7 +166,7 @@ for (const [name, { keepsEvents, apply }] of Object.entries(DAMAGES)) {
     const crashes = after.filter(({ kind }) => kind === "broker-crashed");
     match(
       crashes.map(({ cause }) => cause).join(),
-      /^[^,]*, at an unknown time$/,
+      /^[^,]*, at an unknown time; only its process ended$/,
     );
   });
 }
