@@ -74,7 +74,10 @@ Deno.test("a bundle shows the cause during an outage, without any broker, and af
       exitCode: 1,
     });
     ok(clock.monotonicMs() - startedMs < 60_000);
-    match(stderr, /incomplete: events: .*broker 2/);
+    match(
+      stderr,
+      /^kq doctor: the result is incomplete: events: the events of broker 2 /m,
+    );
     const during = unpack(disk, "/during.tar.gz");
     match(during["summary.txt"], /unavailable[^]*quorum-lost/);
     match(
@@ -84,6 +87,12 @@ Deno.test("a bundle shows the cause during an outage, without any broker, and af
     ok("metrics/broker-1.json" in during && "topics.json" in during);
 
     const { host } = world.machine(3);
+    const empty = await runCommand(
+      "doctor -b n3:9092 --bundle /empty.tar.gz".split(" "),
+      { host },
+    );
+    equal(empty.exitCode, 1, empty.stderr);
+    match(empty.stderr, /Cannot reach .* kq doctor server.properties --bundle/);
     writeFileUnsynced(
       host.disk,
       "/server.properties",
@@ -104,7 +113,7 @@ Deno.test("a bundle shows the cause during an outage, without any broker, and af
     await kq("doctor --bundle /after.tar.gz");
     match(
       unpack(disk, "/after.tar.gz")["summary.txt"],
-      /broker-crashed +broker 2: .*last alive at/,
+      /broker-crashed +broker 2: .*last alive at \S+; only its process ended/,
     );
   }));
 

@@ -112,7 +112,10 @@ async function readParts(
       };
     });
     if (brokerIds.length === 0 && reached.problem !== undefined) {
-      return [...hasFile ? [await doctor(false)] : [], ...local, reached];
+      if (hasFile) return [await doctor(false), ...local, reached];
+      const problem =
+        `${reached.problem}; to save the last events of a node that is down, run this command there with its configuration file: kq doctor server.properties --bundle FILE`;
+      return [{ ...reached, problem }];
     }
     const brokers = brokerParts(admin, brokerIds);
     const [findings, commands, { parts }] = await Promise.all([

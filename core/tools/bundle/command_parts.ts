@@ -15,6 +15,9 @@ interface CommandRow {
   readonly needs?: "kq" | "controllers";
 }
 
+/** The bundle names the part instead, and says itself that it is incomplete. */
+const ERROR_PREFIX = /^kq [a-z -]+: (the result is incomplete: )?/;
+
 /** None of them prints a record, and none changes anything. */
 const COMMANDS: Readonly<Record<string, CommandRow>> = {
   "health": { line: "cluster health", isVerdict: true },
@@ -51,7 +54,8 @@ export function commandParts(
         const isWhole = content !== undefined &&
           (exitCode === ExitCode.DONE || row.isVerdict);
         if (isWhole) return { content, notes };
-        const errors = notes.filter((line) => line.startsWith("kq "));
+        const errors = notes.filter((line) => line.startsWith("kq "))
+          .map((line) => line.replace(ERROR_PREFIX, ""));
         return {
           content,
           notes,
