@@ -47,6 +47,15 @@ const SPANS = [
   ["86400", "24 hours"],
 ] as const;
 
+/** The newest first. The events of a recovery do not displace the crashes that caused it. */
+function latestEvents(events: readonly EventRecord[]): EventRecord[] {
+  const crashes = events.filter(({ kind }) => kind === "broker-crashed");
+  const shown = new Set(
+    [events, crashes].flatMap((some) => some.slice(-EVENTS_SHOWN)),
+  );
+  return events.filter((event) => shown.has(event)).reverse();
+}
+
 export function Overview() {
   const health = useCall<Health>({
     command: "cluster health",
@@ -113,7 +122,7 @@ export function Overview() {
           tools={<a href={link("events")}>All events</a>}
         >
           <Table
-            rows={events.rows.slice(-EVENTS_SHOWN).reverse()}
+            rows={latestEvents(events.rows)}
             columns={EVENT_COLUMNS.filter(({ title }) => title !== "Client")}
             empty=""
           />

@@ -134,6 +134,7 @@ async function recovery({ tab, nodes, restart }: SiteScene): Promise<void> {
   );
   await tab.sees("Health", "Healthy3 of 3 brokers");
   equal(await tab.card("Health").getByText(/not responding|tunnel/).count(), 0);
+  await tab.sees("Latest cluster events", /broker-crashed.*broker 3/);
 }
 
 async function twoNodesDown({ tab, nodes, restart }: SiteScene): Promise<void> {
