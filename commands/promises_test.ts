@@ -1,6 +1,6 @@
 // What docs/reference/command-line.md promises of all commands: `--yes`, the exit code after SIGTERM, and errors that name their remedy.
 
-import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { doubtfulSettings } from "../core/platform/config/broker/broker_checks.ts";
 import { loadBrokerConfig } from "../core/platform/config/broker/broker_config_load.ts";
 import { sleep } from "../core/platform/host/host.ts";
@@ -70,30 +70,44 @@ Deno.test("SIGTERM ends an endless command with 0, and an incomplete job with 14
 
 Deno.test("an error about a corrupt batch names the repair only if another replica exists, and the repair works", () =>
   withThreeNodes(async ({ world, kq, settled }) => {
-    const errors = [];
+    const value = `${"x".repeat(200)}\n`;
+    const repair = "cluster verify copied:0 --repair";
     for (const [topic, replicas] of [["alone", "1"], ["copied", "1:2:3"]]) {
       await kq(`topic create ${topic} --replica-assignment ${replicas}`);
-      await kq(`produce ${topic} -X compression.type=none`, {
-        stdin: `${"x".repeat(200)}\n`,
-      });
+      // If the only batch were corrupt, the broker would find that itself before a copy reads it.
+      for (let batch = 0; batch < 3; batch++) {
+        await kq(`produce ${topic} -X compression.type=none`, { stdin: value });
+      }
       await settled(topic);
       const { disk, host } = world.machine(1);
       const [path] = ["a", "b"].map((name) =>
         `/data/${name}/${topic}-0/${"0".repeat(20)}.log`
       )
         .filter((each) => host.disk.stat(each) !== null);
-      disk.flipBit(path, 100, 3);
-      errors.push(
-        (await kq(`consume ${topic} --until-end`, { exitCode: 1 })).stderr,
-      );
+      disk.flipBit(path, 400, 3);
+      for (
+        const line of [
+          `topic copy ${topic} ${topic}-whole`,
+          `topic copy ${topic} ${topic}-part --grep x`,
+          `consume ${topic} --share --group ${topic} --from-beginning --idle-timeout 8s`,
+          `consume ${topic} --until-end`,
+        ]
+      ) {
+        const { stderr } = await kq(line, {
+          exitCode: line.includes("--share") ? 5 : 1,
+        });
+        equal(
+          /kq (cluster verify \S+ --repair)/.exec(stderr)?.[1],
+          topic === "alone" ? undefined : repair,
+          `${line}: ${stderr}`,
+        );
+      }
     }
-    doesNotMatch(errors[0], /cluster verify/);
-    const [, repair] = /kq (cluster verify \S+ --repair)/.exec(errors[1])!;
     await kq(repair);
     await settled("copied");
     equal(
       (await kq("consume copied --until-end")).stdout,
-      `${"x".repeat(200)}\n`,
+      value.repeat(3),
     );
   }));
 

@@ -238,3 +238,18 @@ Deno.test("mirroring resumes after MirrorMaker 2's last record, not at its store
     deepEqual(await b.read("t"), values("v", 6));
     equal((await world.mirror("check")).rows[0].records, 6);
   }));
+
+testBothWays(
+  "a corrupt batch stops its topic, and the error names the repair",
+  { brokerCount: 2 },
+  async (world) => {
+    await world.a.kq("topic create t --replica-assignment 1:2");
+    await world.a.write("t", ["x".repeat(200)], "-X compression.type=none");
+    await world.sleep(5000);
+    const path = `/data/logs0/t-0/${"0".repeat(20)}.log`;
+    world.a.machines[0].disk.flipBit(path, 100, 3);
+    await world.start().says(
+      /t is stopped: .*corrupt.* kq cluster verify t:0 --repair/,
+    );
+  },
+);

@@ -26,6 +26,11 @@ export function repairAdviceOf(
   return `on kq brokers, ${repair} rebuilds the replica from an intact one`;
 }
 
+/** Appends the advice, if there is any, to an error's text. */
+export function withAdvice(text: string, repair: string | null): string {
+  return repair === null ? text : `${text.replace(/\.$/, "")}; ${repair}`;
+}
+
 /** The last sentence of a consumer's error about a batch that it cannot read. */
 export function readerAdvice(repair: string | null): string {
   return repair === null

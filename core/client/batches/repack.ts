@@ -4,6 +4,7 @@
 // large for the target topic are rebuilt with their original compression. Small
 // uncompressed ones are merged, since each batch costs a request.
 
+import { withAdvice } from "../corruption_advice.ts";
 import { KIB } from "../../platform/base/units.ts";
 import {
   type CompressionName,
@@ -33,6 +34,8 @@ export interface PackOptions {
   readonly maxBytes: number;
   /** The compression for uncompressed batches. */
   readonly compression: CompressionName;
+  /** Called for the error about a corrupt batch. */
+  readonly repairAdvice?: () => string | null;
 }
 
 /**
@@ -65,7 +68,10 @@ export function repack(
     if (header.lastOffset < options.from) continue;
     if (!batchCrcIsValid(batch)) {
       throw new Error(
-        `the batch at offset ${header.baseOffset} is corrupt at the source`,
+        withAdvice(
+          `the batch at offset ${header.baseOffset} is corrupt at the source`,
+          options.repairAdvice?.() ?? null,
+        ),
       );
     }
     if (

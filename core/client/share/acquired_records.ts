@@ -1,6 +1,7 @@
 // Decodes one partition of a ShareFetch response. The broker may send whole batches, and
 // lists which of their offsets this member has acquired.
 
+import { withAdvice } from "../corruption_advice.ts";
 import type { TimestampType } from "../../platform/record/batch_header.ts";
 import type { Record } from "../../platform/record/record.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -38,7 +39,10 @@ export function decodeAcquired(
   bytes: Uint8Array,
   acquired: readonly AcquiredRange[],
   checksCrcs: boolean,
-  readRecord?: FetchedDataOptions["readRecord"],
+  { readRecord, repairAdvice }: Pick<
+    FetchedDataOptions,
+    "readRecord" | "repairAdvice"
+  > = {},
 ): AcquiredRecords {
   const ranges = [...acquired].sort((a, b) => a.firstOffset - b.firstOffset);
   const data = new FetchedData({ topic, partition }, bytes, {
@@ -82,13 +86,16 @@ export function decodeAcquired(
     }
   } catch (thrown) {
     if (!(thrown instanceof KafkaError)) throw thrown;
+    const repair = thrown.errorName === "CORRUPT_MESSAGE"
+      ? repairAdvice?.() ?? null
+      : null;
     error = new KafkaError(
       thrown.errorName,
       `Cannot read ${
         partitionKey({ topic, partition })
       } at offset ${data.nextOffset}, ` +
         `so its records were released: ${
-          (thrown.cause as Error ?? thrown).message
+          withAdvice((thrown.cause as Error ?? thrown).message, repair)
         }`,
       { cause: thrown },
     );

@@ -21,6 +21,7 @@ import {
 } from "../../platform/wire/kafka/messages/share_fetch.ts";
 import { asError, errorOfCode, isTransient } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
+import { repairAdvice } from "../corruption_advice.ts";
 import { partitionKey } from "../metadata.ts";
 import {
   ACKNOWLEDGE_CODES,
@@ -202,7 +203,10 @@ export class ShareSession {
               result.records ?? new Uint8Array(),
               result.acquiredRecords,
               settings.checksCrcs,
-              settings.readRecord,
+              {
+                readRecord: settings.readRecord,
+                repairAdvice: () => repairAdvice(cluster, place),
+              },
             );
             this.#deliver(place, acquired, response);
           }

@@ -1,5 +1,6 @@
 // Reads the committed records of a copy's source, and notices if a topic is recreated.
 
+import { repairAdvice, withAdvice } from "../../client/corruption_advice.ts";
 import type { Admin } from "../../client/admin.ts";
 import { committedOf, splitFetched } from "../../client/batches/batch_views.ts";
 import { fetchAt } from "../../client/batches/fetch_batches.ts";
@@ -10,7 +11,6 @@ import { MIB } from "../../platform/base/units.ts";
 import {
   batchDecoder,
   batchLastOffset,
-  decodeBatch,
   readBatchHeader,
   type Record,
 } from "../../platform/record/record_batch.ts";
@@ -165,15 +165,20 @@ export class CopySource {
     }
   }
 
+  /** How to repair a partition with a corrupt batch; `null` if it has no other replica. */
+  repairAdvice(partition: number): string | null {
+    const { admin, topic } = this.#options.source;
+    return repairAdvice(admin.cluster, { topic, partition });
+  }
+
   /** The records of a batch that are in the range and pass the filter. */
   async select(
-    { partition, next, end }: PartitionProgress,
+    range: PartitionProgress,
     batch: Uint8Array,
   ): Promise<Record[]> {
+    const { partition } = range;
     const { filter, source: { topic } } = this.#options;
-    const records = decodeBatch(batch).filter(({ offset }) =>
-      offset >= next && offset < end
-    );
+    const records = [...this.#recordsOf(range, [batch])];
     if (filter === null) return records;
     const { timestampType, partitionLeaderEpoch: leaderEpoch } =
       readBatchHeader(batch);
@@ -199,11 +204,24 @@ export class CopySource {
     batches: readonly Uint8Array[],
   ): Promise<Iterable<Record>> {
     if (this.#options.filter === null) {
-      return recordsBetween(batches, range.next, range.end);
+      return this.#recordsOf(range, batches);
     }
     const lists: Record[][] = [];
     for (const batch of batches) lists.push(await this.select(range, batch));
     return lists.flat();
+  }
+
+  /** The records of the batches that are in the range now. An error about a corrupt batch names the repair. */
+  #recordsOf(
+    { partition, next, end }: PartitionProgress,
+    batches: readonly Uint8Array[],
+  ): Iterable<Record> {
+    return recordsBetween(
+      batches,
+      next,
+      end,
+      () => this.repairAdvice(partition),
+    );
   }
 
   async *selectedRecords(
@@ -248,12 +266,22 @@ function* recordsBetween(
   batches: readonly Uint8Array[],
   from: number,
   to: number,
+  repair: () => string | null,
 ): Generator<Record, void> {
-  for (const batch of batches) {
-    const decode = batchDecoder(batch, 0, {});
-    for (let record; (record = decode()) !== null;) {
-      if (record.offset >= from && record.offset < to) yield record;
+  try {
+    for (const batch of batches) {
+      const decode = batchDecoder(batch, 0, {});
+      for (let record; (record = decode()) !== null;) {
+        if (record.offset >= from && record.offset < to) yield record;
+      }
     }
+  } catch (error) {
+    if (
+      !(error instanceof KafkaError) || error.errorName !== "CORRUPT_MESSAGE"
+    ) throw error;
+    throw new KafkaError(error.errorName, withAdvice(error.message, repair()), {
+      cause: error,
+    });
   }
 }
 

@@ -96,7 +96,12 @@ export class RecordCopy extends Copy {
       this.#selectableCount === Infinity;
     if (isWhole) {
       const from = progress.next;
-      return yield repack(batches, { from, maxBytes, compression: "none" });
+      return yield repack(batches, {
+        from,
+        maxBytes,
+        compression: "none",
+        repairAdvice: () => this.source.repairAdvice(progress.partition),
+      });
     }
     let merged: Record[] = [];
     for (const batch of batches) {

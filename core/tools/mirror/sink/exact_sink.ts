@@ -2,6 +2,7 @@
 // source is read from the mirror's log end offset.
 
 import { asError } from "../../../client/client_error.ts";
+import { repairAdvice, withAdvice } from "../../../client/corruption_advice.ts";
 import {
   compressionByName,
   type CompressionName,
@@ -131,8 +132,10 @@ export class ExactSink implements Sink<ExactPartition> {
     const results = await callLeaders(this.#clients.target, "append", sent);
     for (const [index, { error, value }] of results.entries()) {
       const { partition, next } = sent[index].fetched;
-      if (error !== null) errors.set(partition, errorOf(error));
-      else {
+      if (error !== null) {
+        const repair = repairAdvice(this.#clients.source.cluster, partition);
+        errors.set(partition, errorOf(error, repair));
+      } else {
         partition.ends = { ...value!, endOffset: next };
         partition.position = next;
       }
@@ -191,10 +194,13 @@ function emptyUpTo(offset: number) {
   return { startOffset: offset, records: paddingBatch(offset) };
 }
 
-function errorOf(error: Error): Error {
+/** @param repair The advice for a corrupt batch of the source. */
+function errorOf(error: Error, repair: string | null = null): Error {
   const name = error instanceof KafkaError ? error.errorName : null;
   if (name === "CORRUPT_MESSAGE") {
-    return new TopicStoppedError(`a batch is corrupt: ${error.message}`);
+    return new TopicStoppedError(
+      withAdvice(`a batch is corrupt: ${error.message}`, repair),
+    );
   }
   return isStateMismatch(error) || name === "OFFSET_OUT_OF_RANGE"
     ? new StaleState(error.message)

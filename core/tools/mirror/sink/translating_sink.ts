@@ -1,6 +1,7 @@
 // Writes mirror topics with their own offsets, on any Kafka cluster. Each round is one
 // transaction: the records, and a state store entry with their source and target offsets.
 
+import { repairAdvice } from "../../../client/corruption_advice.ts";
 import { asError } from "../../../client/client_error.ts";
 import type { CompressionName } from "../../../platform/compress/codecs.ts";
 import type { KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -147,6 +148,8 @@ export class TranslatingSink implements Sink<MappedPartition> {
       maxBytes: mapping.maxBatchBytes,
       compression: this.#context.clients.flow.config
         .compression as CompressionName,
+      repairAdvice: () =>
+        repairAdvice(this.#context.clients.source.cluster, fetched.partition),
     });
     return {
       fetched,
