@@ -140,6 +140,29 @@ Deno.test("a group never gets an offset in the tail that a power cut took", () =
     return after;
   }));
 
+Deno.test("a position that a program keeps on a topic without records survives a power cut", () =>
+  withSoleBroker(async (sim, before) => {
+    const settings = { "bootstrap.servers": "127.0.0.1:9092" };
+    const place = { topic: "positions", partition: 0 };
+    await before.createTopic(place.topic);
+    await createAdmin(sim.host, settings).alterGroupOffsets("g", [{
+      ...place,
+      offset: 1234,
+    }]);
+    await sleep(sim.host.clock, 6000);
+    sim.crash("power", "lost");
+    sim.restart();
+    const after = await TestBroker.start(sim.host);
+    const admin = createAdmin(sim.host, settings);
+    const [{ value }] = await admin.listGroupOffsets([{
+      group: "g",
+      partitions: [place],
+    }]);
+    deepEqual(value?.map(({ offset }) => offset), [1234]);
+    admin.close();
+    return after;
+  }));
+
 Deno.test("an offset in the lost tail moves back if a transaction commits it after the power cut", () =>
   withBrokers(2, async (world) => {
     const { host } = world.zk;

@@ -87,6 +87,7 @@ interface LogEnd {
   readonly leaderEpoch: number;
   readonly sinceMs: number;
   readonly mayLackSynced: boolean;
+  readonly mayBeUnused: boolean;
   /** This broker's partitions of `__consumer_offsets` that have no offset beyond the end any more. */
   readonly searched: Set<number>;
   readonly reportedGroups: Set<string>;
@@ -100,6 +101,8 @@ export class LogReconciler {
   readonly #startedMs: number;
   /** Logs that went through a power cut without an intact journal. */
   readonly #unjournaled: WeakSet<PartitionLog>;
+  /** The other logs that existed at the start. */
+  readonly #journaled: WeakSet<PartitionLog>;
   /** The `leadershipId` in which each partition was last examined. */
   readonly #examined = new WeakMap<Partition, number>();
   readonly #held = new Set<HeldTransaction>();
@@ -129,6 +132,9 @@ export class LogReconciler {
           ? []
           : [...logs.values()]
       ),
+    );
+    this.#journaled = new WeakSet(
+      options.logDirs.logs().filter((log) => !this.#unjournaled.has(log)),
     );
   }
 
@@ -161,15 +167,17 @@ export class LogReconciler {
       durabilityOf(log.topic, log.config, false) === "awaited" &&
       assessReplica(log.integrity) === "complete";
     if (isFresh) {
+      const mayLackSynced = isRecovering === true ||
+        !this.#journaled.has(log) || !lacksOnlyUnsynced(log.integrity) ||
+        durabilityOf(log.topic, log.config, false) !== "awaited";
       // Records with acks=1 may be lost, although a group has committed them or a transaction has them.
       this.#logEnds.add({
         partition,
         log,
         endOffset: log.logEndOffset,
         leaderEpoch,
-        mayLackSynced: isRecovering === true || this.#unjournaled.has(log) ||
-          log.logEndOffset === 0 || !lacksOnlyUnsynced(log.integrity) ||
-          durabilityOf(log.topic, log.config, false) !== "awaited",
+        mayLackSynced,
+        mayBeUnused: !mayLackSynced && log.logEndOffset === 0,
         searched: new Set(),
         sinceMs: this.#options.host.clock.monotonicMs(),
         reportedGroups: new Set(),
@@ -290,13 +298,20 @@ export class LogReconciler {
         previousMarkerMs,
       })),
       logEnds: logEnds.map((
-        { log: { topic, partition }, endOffset, leaderEpoch, sinceMs },
+        {
+          log: { topic, partition },
+          endOffset,
+          leaderEpoch,
+          mayBeUnused,
+          sinceMs,
+        },
       ) => (
         {
           topic,
           partition,
           endOffset,
           leaderEpoch,
+          mayBeUnused,
           ageMs: Math.ceil(nowMs - sinceMs),
         }
       )),
@@ -378,18 +393,21 @@ export class LogReconciler {
     logEnds: readonly LogEnd[],
     { offsetsBeyondEnd }: ReconcileLogsResponse,
   ): void {
-    for (const { logIndex, groupId, offset } of offsetsBeyondEnd) {
+    for (const { logIndex, groupId, offset, isRewound } of offsetsBeyondEnd) {
       const { log, endOffset, mayLackSynced, reportedGroups } =
         logEnds[logIndex];
       if (reportedGroups.has(groupId)) continue;
       reportedGroups.add(groupId);
+      const outcome = isRewound
+        ? `, so its offset was moved back to ${endOffset}`
+        : `. If the group reads this partition, it would skip new records; reset it to offset ${endOffset}`;
       this.#reportLoss(
         log,
         "offsets",
         offset - endOffset,
         `Group ${
           JSON.stringify(groupId)
-        } had committed offset ${offset} of ${log.name}, but the log ended at ${endOffset} after recovery, so its offset was moved back to ${endOffset}. ${
+        } had committed offset ${offset} of ${log.name}, but the log ended at ${endOffset} after recovery${outcome}. ${
           acksAllClause(mayLackSynced)
         }`,
       );

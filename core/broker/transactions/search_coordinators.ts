@@ -74,13 +74,13 @@ export async function searchCoordinators(
   const turn = new JobTurn(broker.host.clock);
   await Promise.all([...broker.groups.shards()].map(async (shard) => {
     try {
-      const { rewound, isDone } = await rewindOffsets(
+      const { found, isDone } = await rewindOffsets(
         shard,
         (topic, partition) => logEnds.get(`${partition} ${topic}`),
         turn,
       );
-      for (const { end: { logIndex }, groupId, offset } of rewound) {
-        offsetsBeyondEnd.push({ logIndex, groupId, offset });
+      for (const { end: { logIndex }, ...beyond } of found) {
+        offsetsBeyondEnd.push({ logIndex, ...beyond });
       }
       if (isDone) offsetsPartitions.push(shard.partition);
     } catch (error) {

@@ -1,5 +1,8 @@
 // Moves committed offsets out of a log's lost tail. New records take those offsets, so a group
 // would skip them.
+//
+// Some programs keep their own positions as the offsets of a topic that never has a record. So
+// beside such a log, an offset moves only if its leader epoch shows that a record was read.
 
 import type { JobTurn } from "../../platform/host/turns.ts";
 import { appendInParts } from "./append_in_parts.ts";
@@ -15,13 +18,16 @@ export interface RecoveredEnd {
   readonly sinceMs: number;
   /** The leader epoch that began there; -1 if it is unknown. */
   readonly leaderEpoch: number;
+  /** Whether nothing shows that the log ever had a record. */
+  readonly mayBeUnused: boolean;
 }
 
-interface Rewound<End> {
+interface BeyondEnd<End> {
   readonly end: End;
   readonly groupId: string;
   /** What the group had committed. */
   readonly offset: number;
+  readonly isRewound: boolean;
 }
 
 /** A consumer that has outlived the recovery may commit its old position once more. */
@@ -47,7 +53,7 @@ export async function rewindOffsets<End extends RecoveredEnd>(
   shard: GroupShard,
   endOf: (topic: string, partition: number) => End | undefined,
   turn: JobTurn,
-): Promise<{ readonly rewound: Rewound<End>[]; readonly isDone: boolean }> {
+): Promise<{ readonly found: BeyondEnd<End>[]; readonly isDone: boolean }> {
   shard.assertActive();
   const { offsets, pending } = shard.state;
   const isDone = ![...pending.all()].some(({ key, value }) => {
@@ -55,7 +61,7 @@ export async function rewindOffsets<End extends RecoveredEnd>(
     const commitTimestampMs = value.commitTimestamp;
     return end && isInLostTail({ ...value, commitTimestampMs }, end);
   });
-  const rewound: Rewound<End>[] = [];
+  const found: BeyondEnd<End>[] = [];
   for (const groupId of offsets.groupIds()) {
     const records: CoordinatorRecord[] = [];
     for (const [topic, partitions] of offsets.of(groupId)) {
@@ -66,7 +72,9 @@ export async function rewindOffsets<End extends RecoveredEnd>(
           Number(committed.offset),
           Number.MAX_SAFE_INTEGER,
         );
-        rewound.push({ end, groupId, offset });
+        const isRewound = !end.mayBeUnused || committed.leaderEpoch >= 0;
+        found.push({ end, groupId, offset, isRewound });
+        if (!isRewound) continue;
         records.push({
           kind: "offsetCommit",
           key: { group: groupId, topic, partition },
@@ -86,6 +94,6 @@ export async function rewindOffsets<End extends RecoveredEnd>(
   }
   return await shard.run(() => ({
     records: [],
-    response: { rewound, isDone },
+    response: { found, isDone },
   }));
 }

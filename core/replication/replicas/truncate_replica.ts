@@ -152,9 +152,12 @@ export class ReplicaTruncator {
     const kept =
       `The records are kept in "${path}"; read them with kq log dump`;
     if (offset >= acknowledgedEnd) {
+      const verdict = mayHaveAcksAll
+        ? "may have been acknowledged"
+        : "were not acknowledged with acks=all, but may have been with acks=1";
       return this.#logger(
-        `${summary}. They may have been acknowledged. ${kept}`,
-        { ...event(MAY_BE_ACKNOWLEDGED), ...WARN },
+        `${summary}. They ${verdict}. ${kept}`,
+        { ...event(`they ${verdict}; ${COPY_IS_KEPT}`), ...WARN },
       );
     }
     // The high watermark that this replica knows may be behind the leader's.

@@ -30,6 +30,8 @@ export const reconcileLogsRequest = message({
         ageMs: "int64",
         /** The leader epoch that began there. An offset beyond the end that names an earlier one is never valid. */
         leaderEpoch: { type: "int32", tag: 0, default: -1 },
+        /** Whether nothing shows that the log ever had a record. */
+        mayBeUnused: { type: "bool", tag: 1, default: false },
       },
     },
   },
@@ -48,13 +50,14 @@ export const reconcileLogsResponse = message({
     offsetsPartitions: { array: "int32" },
     /** For each transaction of the request: 0 not found, 1 committed, 2 aborted, 3 in doubt. */
     outcomes: { array: "int8" },
-    /** The committed offsets that were moved back to their log's end. */
     offsetsBeyondEnd: {
       array: {
         /** An index into the request's `logEnds`. */
         logIndex: "int32",
         groupId: "string",
         offset: "int64",
+        /** Whether it was moved back to the log's end. */
+        isRewound: { type: "bool", tag: 0, default: false },
       },
     },
   },
