@@ -47,11 +47,14 @@ const SPANS = [
   ["86400", "24 hours"],
 ] as const;
 
-/** The newest first. The events of a recovery do not displace the crashes that caused it. */
+/** The newest first. The events of a recovery do not displace each broker's last crash. */
 function latestEvents(events: readonly EventRecord[]): EventRecord[] {
   const crashes = events.filter(({ kind }) => kind === "broker-crashed");
+  const lastOfEach = new Map(crashes.map((crash) => [crash.subject, crash]));
   const shown = new Set(
-    [events, crashes].flatMap((some) => some.slice(-EVENTS_SHOWN)),
+    [events, [...lastOfEach.values()]].flatMap((some) =>
+      some.slice(-EVENTS_SHOWN)
+    ),
   );
   return events.filter((event) => shown.has(event)).reverse();
 }
