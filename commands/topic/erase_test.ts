@@ -333,7 +333,7 @@ test("it refuses while a replica is offline, also if that happens during the que
   await world.kq("topic create t --replica-assignment 1:2");
   await world.kq("produce t -k :", THREE);
   const rejection =
-    /nothing was erased: the replica of t:0 on broker 2 is offline or not in sync/;
+    /nothing was erased: the replica of t:0 on broker 2 is offline or not in sync.* kq wait cluster --healthy/;
   const { exitCode, stderr } = await confirmAfter(
     world,
     "topic erase t --key ada",

@@ -141,7 +141,12 @@ export class Footprint {
     const [text] = textsIn(json).sort((a, b) => b.length - a.length);
     if (text !== undefined) this.#texts.add(crc32c(encodeLatin1(text)));
     if (key === null) return;
-    this.#timedKeys.add(`${timestampMs} ${decodeLatin1(key)}`);
+    // A query that joins on a column has its type as the key.
+    const stored = decodeLatin1(key);
+    const numbers = isNumeric(stored) ? numberKeys(BigInt(stored)) : [];
+    for (const each of [stored, ...numbers]) {
+      this.#timedKeys.add(`${timestampMs} ${each}`);
+    }
     // A condition on the key selects all records of that key.
     if (this.#identity?.isKey || this.#identity?.field?.startsWith("key")) {
       this.addKey(key);
@@ -159,9 +164,7 @@ export class Footprint {
 
   /** Whether another customer's record with the same number may have caused this record. */
   isDisputed(record: Compared): boolean {
-    const hasRival = this.#rivalTimestamps.size === RIVALS_MAX ||
-      this.#rivalTimestamps.has(record.timestampMs);
-    return hasRival &&
+    return this.#hasRivalAt(record.timestampMs) &&
       !(this.hasTimestampOf(record) && this.#hasTextIn(record.value));
   }
 
@@ -201,7 +204,10 @@ export class Footprint {
         keysWithin(key).some((inner) =>
           this.#timedKeys.has(`${timestampMs} ${decodeLatin1(inner)}`)
         );
-      if (hasKey) return hasValue || this.#isMentionedIn(value);
+      if (hasKey && hasValue) return true;
+      // Under the key 42, the number in the value may be that key again: the order 42 of another customer.
+      const isProof = hasKey && !(this.#isNumber && this.hasKeyOf(record));
+      if (isProof && this.#isMentionedIn(value)) return true;
       if (isTable || this.#identity === null) return false;
       if (hasValue) {
         return this.#identity.field?.startsWith("value") ||
@@ -219,6 +225,11 @@ export class Footprint {
   /** Whether a value has the identity as a JSON string. A number could be anything. */
   isNamedIn({ value }: Compared): boolean {
     return !this.#isNumber && this.#isMentionedIn(value);
+  }
+
+  #hasRivalAt(timestampMs: number): boolean {
+    return this.#rivalTimestamps.size === RIVALS_MAX ||
+      this.#rivalTimestamps.has(timestampMs);
   }
 
   #isMentionedIn(bytes: Uint8Array | null): boolean {

@@ -78,3 +78,19 @@ Deno.test("a copy under another key is found, but no record of another customer"
     );
   }
 });
+
+Deno.test("in one millisecond, the order with the customer's number is no copy, and her payment is", () => {
+  const footprint = new Footprint({
+    text: "42",
+    isKey: false,
+    field: "value.who",
+  });
+  const int = (number: number) => Uint8Array.of(0, 0, 0, number);
+  footprint.add(record(int(42), '{"id":7,"who":42,"home":"12 Elm Street"}'));
+  footprint.add(record("7", '{"id":7,"who":42}'));
+  footprint.addOther(record(int(9), '{"id":42,"who":9,"home":"3 Oak Lane"}'));
+  equal(footprint.hasCopy(record(int(7), "[7,42]"), false), true);
+  const other = record(int(42), '[42,9,"3 Oak Lane"]');
+  equal(footprint.hasCopy(other, false), false);
+  equal(footprint.isDisputed(other), true);
+});

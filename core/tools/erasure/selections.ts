@@ -131,6 +131,7 @@ export class StateSelection {
   #mayBeKey = true;
   /** Whether a record that is no recognized copy matches. */
   #hasGuess = false;
+  #guessHasPrivateText = false;
   #isConfirmed = false;
   #isDisputed = false;
   #hasCopyUnderOtherKey = false;
@@ -175,7 +176,10 @@ export class StateSelection {
    * @returns Whether the topic must be searched again.
    */
   ruleOutKey(): boolean {
-    if (!this.isDoubtful || !this.#hasCopyUnderOtherKey) return false;
+    if (
+      !this.isAmbiguous || !this.#hasGuess || !this.#hasCopyUnderOtherKey ||
+      this.#guessHasPrivateText
+    ) return false;
     this.#mayBeKey = this.#hasGuess = this.#hasCopyUnderOtherKey = false;
     this.mentionCounts.clear();
     return true;
@@ -204,6 +208,8 @@ export class StateSelection {
     if (hasNumber && record.value !== null) {
       this.#isConfirmed ||= isCopy || footprint.hasTimestampOf(record);
       this.#hasGuess ||= !isCopy;
+      this.#guessHasPrivateText ||= !isCopy &&
+        footprint.privateTexts.find(record.value) !== undefined;
       this.#isDisputed ||= !isCopy && footprint.isDisputed(record);
     }
     return isCopy || hasNumber;

@@ -330,7 +330,7 @@ export class TopicErasure {
       );
       if (behind === undefined) continue;
       throw rejection(
-        `the replica of ${this.topic}:${partition} on broker ${behind} is offline or not in sync, and would keep its records; wait for it with kq wait cluster`,
+        `the replica of ${this.topic}:${partition} on broker ${behind} is offline or not in sync, and would keep its records; wait for it with kq wait cluster --healthy`,
       );
     }
     return layout;
