@@ -134,7 +134,7 @@ export class LogReconciler {
       ),
     );
     this.#journaled = new WeakSet(
-      options.logDirs.logs().filter((log) => !this.#unjournaled.has(log)),
+      [...options.logDirs.logs()].filter((log) => !this.#unjournaled.has(log)),
     );
   }
 
