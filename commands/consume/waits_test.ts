@@ -180,7 +180,7 @@ Deno.test("a member with blocked output stays in the group, then leaves and repo
         "records will be delivered again\n",
     );
     process.signal("SIGTERM");
-    equal(await ended, 130);
+    equal(await ended, 143);
     equal(process.stdout, "");
     match(process.stderr, /interrupted while standard output was blocked/);
     // Nothing was committed, so that the next member prints all.
