@@ -87,7 +87,6 @@ interface LogEnd {
   readonly leaderEpoch: number;
   readonly sinceMs: number;
   readonly mayLackSynced: boolean;
-  readonly mayBeUnused: boolean;
   /** This broker's partitions of `__consumer_offsets` that have no offset beyond the end any more. */
   readonly searched: Set<number>;
   readonly reportedGroups: Set<string>;
@@ -101,8 +100,6 @@ export class LogReconciler {
   readonly #startedMs: number;
   /** Logs that went through a power cut without an intact journal. */
   readonly #unjournaled: WeakSet<PartitionLog>;
-  /** The other logs that existed at the start. */
-  readonly #journaled: WeakSet<PartitionLog>;
   /** The `leadershipId` in which each partition was last examined. */
   readonly #examined = new WeakMap<Partition, number>();
   readonly #held = new Set<HeldTransaction>();
@@ -132,9 +129,6 @@ export class LogReconciler {
           ? []
           : [...logs.values()]
       ),
-    );
-    this.#journaled = new WeakSet(
-      [...options.logDirs.logs()].filter((log) => !this.#unjournaled.has(log)),
     );
   }
 
@@ -168,7 +162,8 @@ export class LogReconciler {
       assessReplica(log.integrity) === "complete";
     if (isFresh) {
       const mayLackSynced = isRecovering === true ||
-        !this.#journaled.has(log) || !lacksOnlyUnsynced(log.integrity) ||
+        log.logEndOffset === 0 || this.#unjournaled.has(log) ||
+        !lacksOnlyUnsynced(log.integrity) ||
         durabilityOf(log.topic, log.config, false) !== "awaited";
       // Records with acks=1 may be lost, although a group has committed them or a transaction has them.
       this.#logEnds.add({
@@ -177,7 +172,6 @@ export class LogReconciler {
         endOffset: log.logEndOffset,
         leaderEpoch,
         mayLackSynced,
-        mayBeUnused: !mayLackSynced && log.logEndOffset === 0,
         searched: new Set(),
         sinceMs: this.#options.host.clock.monotonicMs(),
         reportedGroups: new Set(),
@@ -302,7 +296,6 @@ export class LogReconciler {
           log: { topic, partition },
           endOffset,
           leaderEpoch,
-          mayBeUnused,
           sinceMs,
         },
       ) => (
@@ -311,7 +304,6 @@ export class LogReconciler {
           partition,
           endOffset,
           leaderEpoch,
-          mayBeUnused,
           ageMs: Math.ceil(nowMs - sinceMs),
         }
       )),

@@ -148,7 +148,7 @@ Deno.test("Consumer.poll() returns the records before a corrupt batch, then thro
     const values: string[] = [];
     while (values.length < 2) values.push(...await read(c, 1));
     deepStrictEqual(values, ["a", "b"]);
-    await rejects(read(c), /at offset 2: .*Seek past it/);
+    await rejects(read(c), /at offset 2: .*verify t:0 --repair .*seek past it/);
   }));
 
 Deno.test("Consumer.poll() finds its position although a leader has no error code for its failure", () =>

@@ -2,7 +2,7 @@
 // would skip them.
 //
 // Some programs keep their own positions as the offsets of a topic that never has a record. So
-// beside such a log, an offset moves only if its leader epoch shows that a record was read.
+// beside an empty log, an offset moves only if its leader epoch shows that a record was read.
 
 import type { JobTurn } from "../../platform/host/turns.ts";
 import { appendInParts } from "./append_in_parts.ts";
@@ -18,8 +18,6 @@ export interface RecoveredEnd {
   readonly sinceMs: number;
   /** The leader epoch that began there; -1 if it is unknown. */
   readonly leaderEpoch: number;
-  /** Whether nothing shows that the log ever had a record. */
-  readonly mayBeUnused: boolean;
 }
 
 interface BeyondEnd<End> {
@@ -72,7 +70,7 @@ export async function rewindOffsets<End extends RecoveredEnd>(
           Number(committed.offset),
           Number.MAX_SAFE_INTEGER,
         );
-        const isRewound = !end.mayBeUnused || committed.leaderEpoch >= 0;
+        const isRewound = end.endOffset > 0 || committed.leaderEpoch >= 0;
         found.push({ end, groupId, offset, isRewound });
         if (!isRewound) continue;
         records.push({

@@ -27,11 +27,14 @@ function list(folder: string): string[] {
   );
 }
 
+/** These sections describe a tool, and no incident. */
+const TOOL_SECTIONS = ["What doctor checks", "Save an incident"];
+
 /** The sections that describe an incident, as `PAGE#HEADING`. */
 export function incidentSections(): string[] {
   return ["troubleshooting.md", "disaster-recovery.md"].flatMap((page) =>
     readSource(`docs/operate/${page}`).match(/(?<=^## ).*/gm)!
-      .filter((heading) => heading !== "What doctor checks")
+      .filter((heading) => !TOOL_SECTIONS.includes(heading))
       .map((heading) => `${page}#${heading}`)
   );
 }

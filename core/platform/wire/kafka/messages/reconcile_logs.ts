@@ -30,8 +30,6 @@ export const reconcileLogsRequest = message({
         ageMs: "int64",
         /** The leader epoch that began there. An offset beyond the end that names an earlier one is never valid. */
         leaderEpoch: { type: "int32", tag: 0, default: -1 },
-        /** Whether nothing shows that the log ever had a record. */
-        mayBeUnused: { type: "bool", tag: 1, default: false },
       },
     },
   },
