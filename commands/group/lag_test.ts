@@ -28,13 +28,7 @@ Deno.test("wait group --lag counts a partition that was added while the group wa
 Deno.test("an offset past the end of its partition is reported", () =>
   CommandCluster.run(async (cluster) => {
     await cluster.kq("topic create t --replica-assignment 5");
-    await cluster.kq("produce t", "a\n");
-    await cluster.kq("offset seek g t latest --execute");
-    const { path } =
-      cluster.brokers.broker(5).broker.logDirs.log("t", 0)!.place;
-    cluster.brokers.host(5).disk.removeTree(path);
-    await cluster.kill([5]);
-    await cluster.restart([5]);
+    await cluster.kq("offset import - g --exact --execute", "t,0,1\n");
     for (
       const [line, exitCode] of [["wait group g --lag 0", 1], [
         "group describe g",
