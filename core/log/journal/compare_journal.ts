@@ -14,6 +14,7 @@ import {
 import { parseFileOffset } from "../partition_files.ts";
 import { BatchScan, WHOLE_CHUNK_BYTES } from "../segment/batch_scan.ts";
 import { checksumIsValid } from "../segment/batch_summary.ts";
+import { paddedBytes } from "./journal_format.ts";
 import type { SegmentRange } from "./read_journal.ts";
 
 /**
@@ -57,7 +58,7 @@ export function* compareJournal(
   let memory = new Uint8Array(0);
   for (const range of ranges) {
     if (memory.length < 2 * range.sizeBytes) {
-      memory = new Uint8Array(2 * range.sizeBytes);
+      memory = new Uint8Array(2 * paddedBytes(range.sizeBytes));
     }
     const { name, path } = range;
     const log = logs.get(name) ?? { path, position: 0, final: null };
@@ -77,7 +78,7 @@ export function* compareJournal(
 
 /**
  * @param knownPosition See `Progress.position`.
- * @param memory Twice the range's size. A full journal would otherwise allocate half a gigabyte.
+ * @param memory At least twice the range's size. A full journal would otherwise allocate half a gigabyte.
  */
 function compareRange(
   disk: Disk,
@@ -97,7 +98,7 @@ function compareRange(
   const file = disk.open(range.path, "read");
   try {
     const bytes = memory.subarray(0, range.sizeBytes);
-    const found = memory.subarray(range.sizeBytes, 2 * range.sizeBytes);
+    const found = memory.subarray(memory.length / 2).subarray(0, bytes.length);
     const held = found.subarray(0, file.readAt(found, range.position));
     let at = 0;
     for (const part of range.parts) {
@@ -134,15 +135,14 @@ function compareRange(
   }
 }
 
-/** How many bytes of `found` are equal to those of `bytes`, which is not shorter. */
+/** How many bytes of `found` are equal to those of `bytes`, which is not shorter. Both are aligned to four bytes. */
 function equalLength(bytes: Uint8Array, found: Uint8Array): number {
-  const [own, other] = [bytes, found].map((each) =>
-    new DataView(each.buffer, each.byteOffset, found.length)
-  );
-  let at = 0;
-  while (at + 4 <= found.length && own.getInt32(at) === other.getInt32(at)) {
-    at += 4;
-  }
+  const count = found.length >>> 2;
+  const own = new Int32Array(bytes.buffer, bytes.byteOffset, count);
+  const other = new Int32Array(found.buffer, found.byteOffset, count);
+  let word = 0;
+  while (word < count && own[word] === other[word]) word++;
+  let at = 4 * word;
   while (at < found.length && bytes[at] === found[at]) at++;
   return at;
 }
