@@ -143,7 +143,7 @@ export default command({
           const taken = await readGrowingTopics(admin, ids[0], isKq);
           const left = withoutOutdated(
             addition,
-            await readPlacement(admin),
+            [await readPlacement(admin), await readPlacement(admin)],
             ids,
             taken,
           );

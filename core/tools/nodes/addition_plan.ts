@@ -82,22 +82,27 @@ export function planAddition(
  * Drops the moves of partitions that the controller has taken over, or that have changed since the plan.
  * A move stays if only added brokers have replaced replicas: the controller does that to spread
  * internal topics over racks, but it does not balance their leaders.
+ *
+ * @param placements Read one after the other. If a reassignment ends while one is read, that
+ * one shows both the old and the new replicas, and no reassignment.
  */
 export function withoutOutdated(
   { plan, begun }: Addition,
-  { partitions }: Placement,
+  placements: readonly Placement[],
   ids: readonly number[],
   growing: ReadonlySet<string>,
 ): Addition {
-  const current = new Map(
-    partitions.map((each) => [partitionKey(each), each.replicas]),
+  const views = placements.map(({ partitions }) =>
+    new Map(partitions.map((each) => [partitionKey(each), each.replicas]))
   );
-  const moves = plan.moves.filter((move) => {
-    const replicas = current.get(partitionKey(move));
-    return !growing.has(move.topic) && replicas?.length === move.from.length &&
-      replicas.every((id, place) =>
-        id === move.from[place] || ids.includes(id)
-      );
-  });
+  const moves = plan.moves.filter((move) =>
+    !growing.has(move.topic) && views.some((current) => {
+      const replicas = current.get(partitionKey(move));
+      return replicas?.length === move.from.length &&
+        replicas.every((id, place) =>
+          id === move.from[place] || ids.includes(id)
+        );
+    })
+  );
   return { plan: { ...plan, moves }, begun };
 }
