@@ -1,8 +1,8 @@
 // Saves the state of a cluster in one archive. No part depends on another, so an outage costs only
 // the parts that it affects.
 
+import { packTar } from "modern-tar";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
-import { writeTar } from "../../platform/base/tar_writer.ts";
 import { compressGzip } from "../../platform/compress/zlib_codecs.ts";
 import { folderOf } from "../../platform/host/paths.ts";
 import { replaceFile } from "../../platform/host/replace_file.ts";
@@ -57,12 +57,14 @@ export async function saveBundle(
   }
   const startedMs = clock.wallMs();
   const parts = await readParts(context, sources);
-  await replaceFile(
-    disk,
-    path,
-    compressGzip(writeTar(filesOf(parts, startedMs), startedMs)),
-    "secret",
+  const mtime = new Date(startedMs);
+  const archive = await packTar(
+    Array.from(filesOf(parts, startedMs), ([name, body]) => ({
+      header: { name, size: body.length, mode: 0o600, mtime },
+      body,
+    })),
   );
+  await replaceFile(disk, path, compressGzip(archive), "secret");
   for (const { name, problem, isUnsupported } of parts) {
     if (problem === undefined) continue;
     if (isUnsupported) {
