@@ -160,9 +160,9 @@ export default command({
       ? []
       : [`key == ${JSON.stringify(flags.key)}`];
     const where = [...ofKey, ...flags.where], nowMs = clock.wallMs();
-    const newSearch = (isStrict = true) =>
+    const newSearch = () =>
       new RecordSearch(
-        { ...flags, where, isStrict },
+        { ...flags, where, isStrict: true },
         nowMs,
         contents,
       );

@@ -227,7 +227,7 @@ export class Erasure {
     const isByKey = state !== null && request.identity?.isKey === true;
     const search = named === undefined || isByKey && state.isAmbiguous
       ? null
-      : request.newSearch(!isByKey);
+      : request.newSearch();
     const letterSearch = named === undefined && sources !== undefined
       ? request.newSearch()
       : null;

@@ -30,8 +30,7 @@ export interface Request {
   readonly isExcluded: (topic: string) => boolean;
   /** A value as JSON if it has a schema; otherwise the stored bytes. */
   decodedValue(record: PrintedRecord): Promise<Uint8Array | null>;
-  /** @param isStrict Whether a record that it cannot compare is an error. */
-  newSearch(isStrict?: boolean): RecordSearch;
+  newSearch(): RecordSearch;
 }
 
 /** Reports the result of a filter for each record. */
@@ -59,19 +58,7 @@ export function conditionFilter(
     const key = hasTextKeys && record.key !== null
       ? withoutWindow(record.key)
       : record.key;
-    const { unreadCount } = search;
-    const skipUnread = (error: unknown): false => {
-      if (search.unreadCount === unreadCount) throw error;
-      return false;
-    };
-    try {
-      const found = search.finds(
-        key === record.key ? record : { ...record, key },
-      );
-      return found instanceof Promise ? found.catch(skipUnread) : found;
-    } catch (error) {
-      return skipUnread(error);
-    }
+    return search.finds(key === record.key ? record : { ...record, key });
   };
 }
 

@@ -47,7 +47,7 @@ export interface SearchFlags extends ContentFlags {
   readonly grep: readonly string[];
   readonly where: readonly string[];
   readonly "max-scanned"?: number;
-  /** The search must miss no record, so it fails at the first unread one, and never advises `--decode none`. */
+  /** The search must miss no record, so it never advises `--decode none`. */
   readonly isStrict?: boolean;
   /** The matches are printed decoded, so a match whose declared key or value cannot be decoded is unread. */
   readonly needsDecoding?: boolean;
@@ -236,9 +236,6 @@ export class RecordSearch {
         first: this.#explain(record, fields.doubt!),
       };
       this.#unread.count++;
-      if (this.#flags.isStrict) {
-        throw new ExitError(ExitCode.FAILED, this.#unread.first);
-      }
     }
     return isFound === true;
   }
