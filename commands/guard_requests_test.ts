@@ -3,6 +3,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { withBrokers } from "../core/testing/fixtures/broker_world.ts";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
+import { withSites } from "../core/testing/fixtures/mirror_world.ts";
 import { loadLazyModules } from "../core/testing/lazy_modules.ts";
 
 await loadLazyModules();
@@ -112,6 +113,109 @@ Deno.test("a guard's requests do not grow with the topics, partitions or records
       .map((name) =>
         `${name}: ${small[name]} requests, and then ${large[name]}`
       ),
+    [],
+  );
+});
+
+/**
+ * These commands work on one topic, partition, dead letter or ACL at a time. Their guards must add
+ * nothing to the requests that 1.0.0 sent for each. A loader's redrive also reads each source
+ * partition to its end, to find newer records.
+ */
+const REQUESTS_FOR_EACH: Readonly<Record<string, number>> = {
+  "mirror promote": 34,
+  "topic copy": 3,
+  "queue redrive": 5,
+  "queue redrive of a loader": 5 + 2,
+  "acl remove": 2,
+};
+
+async function countItemRequests(
+  size: number,
+): Promise<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  await withSites({
+    a: {
+      "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+      "super.users": "User:ANONYMOUS",
+    },
+    keys: ["sync.topic.acls.enabled=false"],
+  }, async (world) => {
+    const { a, b } = world, indexes = [...Array(size).keys()];
+    const records = indexes.flatMap((partition) =>
+      ["a", "b"].map((key) => JSON.stringify({ key, value: "v", partition }))
+    );
+    for (const index of indexes) {
+      await a.kq(`topic create t${index} --partitions ${size}`);
+      await a.write(`t${index}`, records, "-i ndjson");
+      await a.kq(
+        `offset reset g${index} --topic t${index} --to-earliest --execute`,
+      );
+      await a.kq(`acl add alice read --topic t${index}`);
+    }
+    const count = async (name: string, run: () => Promise<unknown>) => {
+      counts[name] = 0;
+      for (const { brokers: [{ broker }] } of [a, b]) {
+        broker.monitoring.onRequest = () => counts[name]++;
+      }
+      await run();
+      for (const { brokers: [{ broker }] } of [a, b]) {
+        broker.monitoring.onRequest = null;
+      }
+    };
+    const mirror = world.start();
+    await world.caughtUp();
+    await mirror.stop();
+    await count("mirror promote", () => world.mirror("promote --yes"));
+
+    await a.kq(`topic create c --partitions ${size} -c cleanup.policy=compact`);
+    await a.write("c", records, "-i ndjson");
+    await count("topic copy", () => a.kq("topic copy t0 c --yes"));
+
+    for (
+      const [name, topic, more] of [
+        ["queue redrive", "t0", {}],
+        ["queue redrive of a loader", "t1", { "kq.loader": null }],
+      ] as const
+    ) {
+      const letters = indexes.map((partition) => {
+        const source = {
+          topic,
+          partition: `${partition}`,
+          offset: "0",
+          group: "g1",
+          ...more,
+        };
+        const headers = Object.entries(source).map(([key, value]) => ({
+          key: `__dlq.errors.${key}`,
+          value,
+        }));
+        return JSON.stringify({ key: "a", value: "v", headers });
+      });
+      await a.write(`dlq.${topic}`, letters, "-i ndjson");
+      await count(
+        name,
+        () => a.kq(`queue redrive dlq.${topic} --group g1 --source ${topic}`),
+      );
+    }
+
+    const topics = indexes.map((index) => `--topic t${index}`).join(" ");
+    await count("acl remove", () => a.kq(`acl remove alice ${topics} --yes`));
+  });
+  return counts;
+}
+
+Deno.test("guards add no requests for each item to promote, copy, redrive and acl remove", async () => {
+  const [small, large] = [
+    await countItemRequests(SMALL),
+    await countItemRequests(LARGE),
+  ];
+  deepEqual(
+    Object.entries(REQUESTS_FOR_EACH).filter(([name, each]) =>
+      large[name] > small[name] + SLACK + each * (LARGE - SMALL)
+    ).map(([name]) =>
+      `${name}: ${small[name]} requests, and then ${large[name]}`
+    ),
     [],
   );
 });

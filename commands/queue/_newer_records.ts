@@ -24,12 +24,14 @@ export async function newerOffsets<T extends KeyedRecord>(
   signal: AbortSignal,
 ): Promise<Map<T, number>> {
   const newer = new Map<T, number>();
-  for (const [name, own] of Map.groupBy(records, partitionKey)) {
+  const byPartition = Map.groupBy(records, partitionKey);
+  const bounds = await boundsOf(
+    new Admin(consumer.cluster),
+    Array.from(byPartition.values(), ([first]) => first),
+  );
+  for (const [name, own] of byPartition) {
     const [{ topic, partition }] = own;
-    const { start, end, error } = (await boundsOf(
-      new Admin(consumer.cluster),
-      [{ topic, partition }],
-    )).get(name)!;
+    const { start, end, error } = bounds.get(name)!;
     if (start === null || end === null) throw error;
     const from = Math.max(Math.min(...own.map(({ offset }) => offset)), start);
     if (from >= end) continue;

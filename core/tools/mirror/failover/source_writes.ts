@@ -1,10 +1,10 @@
 // Finds the source topics to which producers still write. A promotion would leave their records behind.
 
-import { spansOf } from "../../../client/topic_lookups.ts";
-import { sum } from "../../../platform/base/sum.ts";
+import { OffsetAt } from "../../../client/list_offsets.ts";
+import { listOffsetsAt } from "../../../client/topic_lookups.ts";
 import { SECOND_MS } from "../../../platform/base/units.ts";
 import { sleep } from "../../../platform/host/host.ts";
-import { type FlowClients, mapAtOnce } from "../clients.ts";
+import type { FlowClients } from "../clients.ts";
 import type { MirroredTopic } from "../mirrored_topic.ts";
 
 /** A producer that pauses for longer goes unnoticed. */
@@ -16,19 +16,15 @@ export async function topicsWrittenDuring(
   topics: readonly MirroredTopic[],
   step: () => Promise<void>,
 ): Promise<string[]> {
+  if (topics.length === 0) return await step().then(() => []);
+  const partitions = topics.flatMap(({ original }) => original!.partitions);
   const readEnds = (): Promise<number[]> =>
-    mapAtOnce(
-      topics,
-      async ({ original }) =>
-        sum(
-          (await spansOf(source, original!.partitions)).map(({ end }) => end),
-        ),
-    );
+    listOffsetsAt(source, partitions, OffsetAt.latest);
   const before = await readEnds();
-  const untilMs = clock.monotonicMs() + (topics.length > 0 ? WATCH_MS : 0);
+  const untilMs = clock.monotonicMs() + WATCH_MS;
   await step();
   await sleep(clock, Math.max(untilMs - clock.monotonicMs(), 0));
   const after = await readEnds();
-  return topics.filter((_, index) => after[index] > before[index])
-    .map(({ topic }) => topic);
+  const grown = partitions.filter((_, index) => after[index] > before[index]);
+  return [...new Set(grown.map(({ topic }) => topic))];
 }
