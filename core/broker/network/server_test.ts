@@ -476,7 +476,7 @@ Deno.test("RpcServer serves the requests that arrived before a client left, alth
 Deno.test("a TLS handshake that fails after the broker's own pause is no rejected connection", async () => {
   for (const wasPaused of [false, true]) {
     const listen: Host["net"]["listen"] = (address, accept, tls) => {
-      tls?.rejected("client:1", "it ended the TLS handshake");
+      tls?.rejected("client:1", "no TLS handshake within 10000 ms");
       return host.net.listen(address, accept);
     };
     const on = { ...host, net: { ...host.net, listen } };

@@ -27,7 +27,7 @@ interface HandshakeOutcome {
   /**
    * The caller closes the socket. Only the first call counts.
    *
-   * @param reason `null` if the client has sent nothing.
+   * @param reason `null` if the client has left without an alert.
    */
   failed(reason: string | null): void;
 }
@@ -38,7 +38,6 @@ export function startHandshake(
   tls: Pick<TlsListening, "server" | "allowsPlain">,
   outcome: HandshakeOutcome,
 ): void {
-  let endReason: string | null = null;
   let isReady = false;
   const ready: HandshakeOutcome["ready"] = (stream, certificate) => {
     isReady = true;
@@ -46,7 +45,7 @@ export function startHandshake(
   };
   // The runtime sometimes reports the error after the close.
   socket.once("close", () => {
-    if (!isReady) setImmediate(() => outcome.failed(endReason));
+    if (!isReady) setImmediate(() => outcome.failed(null));
   });
   const begin = () => {
     if (socket.destroyed) return;
@@ -68,7 +67,6 @@ export function startHandshake(
       socket.write(NO_SUITE_ALERT);
       return outcome.failed("it offers no cipher suite of ssl.cipher.suites");
     }
-    endReason = "it ended the TLS handshake";
     acceptTls(socket, server, { secured: ready, failed: outcome.failed });
   };
   socket.once("readable", () => {

@@ -1,6 +1,10 @@
 // TLS connections on this machine.
 
 import { deepEqual, equal, fail, match, ok, rejects } from "node:assert/strict";
+import { once } from "node:events";
+import { connect as connectTcp } from "node:net";
+import { Duplex } from "node:stream";
+import { connect as connectTls } from "node:tls";
 import { subjectOf } from "../../security/tls/subject.ts";
 import {
   identity,
@@ -292,6 +296,36 @@ testBothWays(
     encrypted.close();
   },
 );
+
+testBothWays(
+  "a client that leaves during the handshake is not reported as rejected",
+  async (listening) => {
+    using side = await listening(tlsServer(authority));
+    const hello = await clientHello();
+    for (const leave of ["end", "resetAndDestroy"] as const) {
+      const socket = connectTcp(side.port, "127.0.0.1").on("error", () => {});
+      socket.write(hello);
+      await once(socket, "data");
+      socket[leave]();
+      while (side.open.count > 0) await sleep(clock, 5);
+      socket.destroy();
+    }
+    deepEqual([side.served, side.rejected], [[], []]);
+  },
+);
+
+function clientHello(): Promise<Uint8Array> {
+  return new Promise((resolve) => {
+    const socket = new Duplex({
+      read() {},
+      write(bytes) {
+        resolve(Uint8Array.from(bytes));
+        client.destroy();
+      },
+    });
+    const client = connectTls({ socket }).on("error", () => {});
+  });
+}
 
 testBothWays(
   "a handshake must finish in time, and counts as a connection until then",

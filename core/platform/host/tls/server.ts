@@ -11,12 +11,17 @@ import { CIPHER_SUITES, type TlsServer } from "./tls.ts";
 export interface HandshakeEvents {
   /** @param certificate The client's, verified; `null` if it has none. */
   secured(socket: TLSSocket, certificate: Uint8Array | null): void;
-  /** The caller closes the socket. */
-  failed(reason: string): void;
+  /**
+   * The caller closes the socket.
+   *
+   * @param reason `null` if the client has left without an alert, as one does that exits while it connects.
+   */
+  failed(reason: string | null): void;
 }
 
 /** Java rejects longer certificate chains. */
 const CHAIN_MAX = 10;
+const CLIENT_HAS_LEFT: readonly unknown[] = ["ECONNRESET", "EPIPE"];
 const contexts = new WeakMap<TlsServer, SecureContext>();
 
 function contextOf(server: TlsServer): SecureContext {
@@ -43,7 +48,7 @@ export function acceptTls(
   protocols?: string[],
 ): void {
   let isOver = false;
-  const fail = (reason: string) => {
+  const fail = (reason: string | null) => {
     if (!isOver) events.failed(reason);
     isOver = true;
   };
@@ -62,11 +67,14 @@ export function acceptTls(
     socket.on(
       "error",
       (error: Error & { code?: string }) =>
-        fail(alertReason(`${error.code} ${error.message}`) ?? error.message),
+        fail(
+          alertReason(`${error.code} ${error.message}`) ??
+            (CLIENT_HAS_LEFT.includes(error.code) ? null : error.message),
+        ),
     );
     // After the handshake, a socket without a tls.Server reports errors only this way.
     socket.on("_tlsError", () => socket.destroy());
-    socket.once("end", () => fail("it ended the TLS handshake"));
+    socket.once("end", () => fail(null));
     socket.once("secure", () => {
       const chain = server.clientCertificate === "none"
         ? null

@@ -34,7 +34,10 @@ async function handshake(server: TlsServer): Promise<string | null> {
   let resolve!: (problem: string | null) => void;
   const promise = new Promise<string | null>((done) => resolve = done);
   const timer = setTimeout(() => resolve("it timed out"), TRIAL_MS);
-  acceptTls(ends[0], server, { secured: () => resolve(null), failed: resolve });
+  acceptTls(ends[0], server, {
+    secured: () => resolve(null),
+    failed: (reason) => resolve(reason ?? "it was closed"),
+  });
   const client = process.getBuiltinModule("node:tls").connect({
     socket: ends[1],
     // A name of its own, so that no earlier session is resumed.
