@@ -102,6 +102,9 @@ export function omittedMetadataWarning(
   return `warning: ${groups}: this CSV format does not restore the offsets' metadata, without which a stream application can repeat results; use kq offset export --with-metadata`;
 }
 
+/** How PostgreSQL and MySQL write an empty cell. */
+const DATABASE_NULL = "\\N";
+
 /** The leading columns of a line, by its number of fields. */
 const FIELDS: { readonly [count: number]: readonly string[] } = {
   3: ["topic", "partition", "offset"],
@@ -154,7 +157,8 @@ export function parseOffsetCsv(
     }
     if (!isTopicName(topic)) throw wrong("expected a topic name");
     // Kafka allows a group without a name, and an export quotes only that cell.
-    const isUnfilled = cell("group") === "" && !/^"",[^"]/.test(line);
+    const isUnfilled = cell("group") === DATABASE_NULL ||
+      cell("group") === "" && !/^"",[^"]/.test(line);
     const named = isUnfilled ? null : cell("group") ?? null;
     if (isUnfilled && groupAbove !== null && !groups.includes(groupAbove)) {
       throw wrong(

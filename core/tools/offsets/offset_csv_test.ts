@@ -31,10 +31,12 @@ Deno.test("parseOffsetCsv() reads both forms as spreadsheets save them", () => {
     ],
     ["group,topic,partition,offset\ng,t,0,5\n,t,1,7\n", ["g"]],
     ['"g","t","0","5"\n"","t","1","7"\n', ["g"]],
+    ["g\tt\t0\t5\n\\N\tt\t1\t7\n", ["g"]],
     ["offset,partition,topic\n5,0,t\n7,1,t\n", ["g"]],
   ];
   for (const [text, groups] of cases) equal(read(text, groups), both, text);
   equal(read('"",t,0,5\n'), " t 0 5");
+  equal(read("\\N,t,0,5\n", ["\\N"]), "\\N t 0 5");
   deepEqual(read("a;b,t,0,5\n"), "a;b t 0 5");
 });
 
@@ -49,6 +51,8 @@ Deno.test("parseOffsetCsv() rejects ambiguous input, and names the line", () => 
     ["g,t,0,-1\n", /o\.csv:1 expected integers/],
     ["g,t,0,5\n,t,1,7\n", /o\.csv:2 has no group: if it belongs to g/],
     [",t,0,5\n", /o\.csv:1 has no group: specify one/],
+    ["\\N\tt\t0\t5\n", /o\.csv:1 has no group: specify one/],
+    ["g,t,0,5\n\\N,t,1,7\n", /o\.csv:2 has no group: if it belongs to g/],
     ["t,0,5\n", /o\.csv:1 has no group: specify one/],
     ["Offsets of today\ng,t,0,5\n", /o\.csv:1 expected \[GROUP,\]TOPIC/],
     [
