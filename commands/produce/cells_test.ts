@@ -326,3 +326,70 @@ Deno.test("a row may have 4 MiB, or max.request.size", () =>
       );
     }
   }));
+
+Deno.test("part files keep the fields of their folders, however they are named", () =>
+  withLoader(async ({ save, kq }) => {
+    const source = save("in.jsonl", '{"id":1}\n');
+    const lake = source.replace("in.jsonl", "lake");
+    const [eu, us] = ["region=e%2Fu/zip=7", "region=us/zip=07"].map((name) =>
+      `${lake}/${name}`
+    );
+    for (const folder of [eu, us]) {
+      Deno.mkdirSync(folder, { recursive: true });
+      await kq([
+        ...["sql", `select id as \`id\` from '${source}'`],
+        ...["-o", "parquet", "--output-to", `${folder}/p.parquet`],
+      ]);
+    }
+    let count = 0;
+    const valuesOf = async (paths: string[], input: string, schema = "") => {
+      const topic = `t${count++}`;
+      const flags = schema ? ["--schema", save("r.avsc", schema)] : [];
+      await kq(["topic", "create", topic, "-p", "1"]);
+      const { stderr } = await kq([
+        ...["produce", topic, ...paths, "-i", input],
+        ...flags,
+      ]);
+      const { stdout } = await kq(["consume", topic, "--until-end", ...flags]);
+      return stdout ? stdout.trim().split("\n") : stderr;
+    };
+    const parts = [`${eu}/p.parquet`, `${us}/p.parquet`];
+    for (const paths of [[lake], parts, [eu, us], [`${eu}/*`, `${us}/*`]]) {
+      deepEqual(await valuesOf(paths, "parquet"), [
+        '{"id":1,"region":"e/u","zip":"7"}',
+        '{"id":1,"region":"us","zip":"07"}',
+      ]);
+    }
+    const id = { name: "id", type: "long" };
+    const schema = avro(id, { name: "region", type: "string", default: "-" });
+    const filled = ['{"id":1,"region":"e/u"}', '{"id":1,"region":"us"}'];
+    deepEqual(await valuesOf(parts, "parquet", schema), filled);
+    const textParts = (text: string) =>
+      [eu, us].map((folder) => {
+        Deno.writeTextFileSync(`${folder}/p.txt`, text);
+        return `${folder}/p.txt`;
+      });
+    deepEqual(await valuesOf(textParts("id\n1\n"), "csv", schema), filled);
+    deepEqual(
+      await valuesOf(textParts('{"id":1} \n'), "jsonl", schema),
+      filled,
+    );
+    const [first] = textParts('{"id":1,"region":"own"}\n');
+    deepEqual(await valuesOf([first], "jsonl"), ['{"id":1,"region":"own"}']);
+    deepEqual(
+      await valuesOf([first], "jsonl", schema),
+      ['{"id":1,"region":"own"}'],
+    );
+    deepEqual(
+      await valuesOf(
+        [first],
+        "jsonl",
+        avro(id, { name: "region", type: "string" }, {
+          name: "zip",
+          type: "int",
+          default: 0,
+        }),
+      ),
+      ['{"id":1,"region":"own","zip":7}'],
+    );
+  }));

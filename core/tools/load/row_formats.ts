@@ -45,6 +45,8 @@ export interface RowOptions extends FieldFlags, CsvFlags {
   readonly rowLimit: RowLimit;
   /** How the value's schema wants the cells of a CSV column; by default, they are inferred. */
   readonly ruleOf?: (name: string) => CellRule;
+  /** What the value's schema wants in a field; `undefined` if it names no such field. */
+  readonly kindInSchema?: (name: string) => CellKind | undefined;
 }
 
 /** One reading of a file. */

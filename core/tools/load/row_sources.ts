@@ -20,6 +20,7 @@ import type { RecordInputs } from "../cli/formats/line_reader.ts";
 import type { InputRecord } from "../cli/formats/printed_record.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { folderFields } from "./folder_fields.ts";
 import type { InputFile } from "./input_files.ts";
 import { parquetJson } from "./parquet_json.ts";
 import type { RowOptions, Rows } from "./row_formats.ts";
@@ -35,11 +36,16 @@ export async function openRows(
   options: RowOptions,
   cleanup: DisposableStack,
 ): Promise<ReadRows> {
-  const inputsOf = <T>(rows: Rows<T>) =>
-    recordInputs(rows, rowRecords(options, context.host.clock.wallMs()));
+  const adders = folderFields(context.host.disk, files, options);
+  const inputsOf = <T>(file: InputFile, rows: Rows<T>) => {
+    const recordOf = rowRecords(options, context.host.clock.wallMs());
+    const add = adders.get(file);
+    return recordInputs(rows, add ? (json) => recordOf(add(json)) : recordOf);
+  };
   const { input } = options;
   if (input === "json" || input === "jsonl") {
-    return (file, isChecked) => inputsOf(jsonRows(file, options, isChecked));
+    return (file, isChecked) =>
+      inputsOf(file, jsonRows(file, options, isChecked));
   }
   try {
     if (input === "parquet") {
@@ -54,11 +60,11 @@ export async function openRows(
       checkSameTypes(
         [...tables].map(([{ name }, { columns }]) => ({ name, columns })),
       );
-      return (file) => inputsOf(tables.get(file)!.rows());
+      return (file) => inputsOf(file, tables.get(file)!.rows());
     }
     const { openCsvTable } = await import("./csv_table.ts");
     const rows = await openCsvTable(context, files, options);
-    return (file, isChecked) => inputsOf(rows(file, isChecked));
+    return (file, isChecked) => inputsOf(file, rows(file, isChecked));
   } catch (error) {
     if (!(error instanceof RecordError)) throw error;
     throw new ExitError(ExitCode.FAILED, `${error.message}; nothing was sent`);

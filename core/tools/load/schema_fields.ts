@@ -54,16 +54,19 @@ export function rowRulesOf(
     readonly message: string | undefined;
     readonly "key-field": string | undefined;
   },
-): Partial<Pick<RowOptions, "ruleOf" | "isRejected" | "keyForm">> {
+): Partial<
+  Pick<RowOptions, "ruleOf" | "kindInSchema" | "isRejected" | "keyForm">
+> {
   const keyType = key && typeOfSchema(key, undefined);
   const ofKey = keyType && { keyForm: keyFormOf(keyType) };
   if (value === null) return { ...ofKey };
   const isRejected = rejectedNamesOf(value, message);
-  if (input !== "csv" && input !== "tsv") return { ...ofKey, isRejected };
+  const kindInSchema = (name: string) => fieldKindsOf(value, message).get(name);
+  const rules = { ...ofKey, isRejected, kindInSchema };
+  if (input !== "csv" && input !== "tsv") return rules;
   const ruleOf = cellRulesOf(value, message);
   return {
-    ...ofKey,
-    isRejected,
+    ...rules,
     ruleOf: (name) =>
       isRejected(name) && keyField?.split(",").includes(name)
         ? { kind: keyCellKind(keyType, name), forNull: "null" }
@@ -112,16 +115,21 @@ function keyCellKind(key: SqlType | null, name: string): CellKind {
   return type ? kindOfType(type) : "text";
 }
 
+function fieldKindsOf(
+  source: RegisteredSchema,
+  messageName: string | undefined,
+): Map<string, CellKind> {
+  const type = typeOfSchema(source, messageName);
+  const fields = type.kind === "STRUCT" ? type.fields : [];
+  return new Map(fields.map(({ name, type }) => [name, kindOfType(type)]));
+}
+
 /** The rule for the CSV column of each name. A null cell never gets a default. */
 function cellRulesOf(
   source: RegisteredSchema,
   messageName: string | undefined,
 ): (name: string) => CellRule {
-  const type = typeOfSchema(source, messageName);
-  const fields = type.kind === "STRUCT" ? type.fields : [];
-  const kinds = new Map(
-    fields.map(({ name, type }) => [name, kindOfType(type)]),
-  );
+  const kinds = fieldKindsOf(source, messageName);
   const schema = parseSchema(source);
   if (schema instanceof AvroSchema) {
     return (name) => ({

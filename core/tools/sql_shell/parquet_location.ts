@@ -3,6 +3,10 @@
 import type { Disk } from "../../platform/host/host.ts";
 import type { ObjectStore } from "../../platform/objects/object_store.ts";
 import { openObjectStore } from "../../platform/objects/open_store.ts";
+import {
+  type FolderValues,
+  folderValues,
+} from "../../processing/sql/parquet/hive_folders.ts";
 import type { ByteSource } from "../../processing/sql/parquet/leaf.ts";
 import { SqlError } from "../../processing/sql/sql_error.ts";
 import type { CommandContext } from "../cli/command.ts";
@@ -39,7 +43,7 @@ export async function openBucket(
 export interface ParquetFiles {
   readonly sources: readonly ByteSource[];
   /** The `NAME=VALUE` folders of a file, below the part of the path that has no wildcard. */
-  foldersOf(source: ByteSource): Map<string, string | null>;
+  foldersOf(source: ByteSource): FolderValues;
   /** Warnings that the files may not be the rows that the user expects. */
   readonly notes: readonly string[];
   close(): void;
@@ -140,23 +144,6 @@ function wildcardPattern(pattern: string): RegExp {
         (part) => wildcards[part] ?? `\\${part}`,
       )
     }$`,
-  );
-}
-
-/** Hive's partition folders, with its escapes and its name for NULL. */
-function folderValues(path: string): Map<string, string | null> {
-  const decoded = (text: string) =>
-    text.replaceAll(
-      /(%[\da-f]{2})+/gi,
-      (escapes) => Buffer.from(escapes.replaceAll("%", ""), "hex").toString(),
-    );
-  return new Map(
-    path.matchAll(/(?<=^|\/)([^/=]+)=([^/]*)\//g).map((
-      [, name, text],
-    ) => [
-      decoded(name),
-      text === "__HIVE_DEFAULT_PARTITION__" ? null : decoded(text),
-    ]),
   );
 }
 

@@ -18,6 +18,7 @@ import {
 } from "../../values/sql_type.ts";
 import type { Scan } from "../batch/table.ts";
 import { RecordError } from "../formats/format.ts";
+import { type FolderValues, isIntegerFolder } from "./hive_folders.ts";
 import type { ByteSource } from "./leaf.ts";
 import {
   type ColumnBatch,
@@ -39,9 +40,6 @@ export interface ParquetTable {
     scan?: Scan,
   ): AsyncGenerator<T>;
 }
-
-/** The values of the `NAME=VALUE` folders above one file, by name. */
-type FolderValues = ReadonlyMap<string, string | null>;
 
 /** @throws {RecordError} If a file is not Parquet, or two disagree on a column's type. */
 export async function openParquet(
@@ -157,10 +155,10 @@ function normalizeNames(values: FolderValues): FolderValues {
 
 /** Infers the type of a folder column from its values for all files. */
 function folderType(name: string, folders: readonly FolderValues[]): SqlType {
-  const texts = folders.flatMap((values) => values.get(name) ?? []);
-  // An integer has no leading zeros, and 18 digits always fit.
-  if (texts.every((text) => /^(0|-?[1-9]\d{0,17})$/.test(text))) return BIGINT;
-  return texts.some((text) => looksLikeDate(text)) ? DATE_TEXT : STRING;
+  if (isIntegerFolder(name, folders)) return BIGINT;
+  return folders.some((values) => looksLikeDate(values.get(name) ?? ""))
+    ? DATE_TEXT
+    : STRING;
 }
 
 /** Adds the file's name to the errors of decoding, but not to errors of the disk or store, which have a `kind`. */
