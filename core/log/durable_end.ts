@@ -35,6 +35,10 @@ export class DurableEnd<Round extends { readonly sequence: number }> {
     return this.#offset;
   }
 
+  get logEndOffset(): number {
+    return this.#logEndOffset;
+  }
+
   /** The records below are synced in their segments. */
   get flushedOffset(): number {
     return this.#flushedOffset;

@@ -33,7 +33,7 @@ import type { VerificationGuard } from "./producers/verifications.ts";
 export interface AppendOptions {
   /** The write may be left to the writer thread, and may be rolled back: `durable` reports the outcome. */
   readonly mayDefer?: boolean;
-  /** `durable` does not wait for the disk, as with `acks=1`. The records become durable within a second. */
+  /** `durable` does not wait for the disk, as with `acks=1` or a redundant record. The records become durable within a second. */
   readonly skipsSync?: boolean;
   /** Epoch of the leader: stamped into what clients and coordinators append. */
   readonly leaderEpoch: number;

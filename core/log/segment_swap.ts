@@ -26,8 +26,8 @@ interface SwapParts {
   readonly removals: SegmentRemovals;
   readonly snapshots: ProducerSnapshots;
   readonly isAbandoned: () => boolean;
-  /** Reports that a shutdown has to sync the log. */
-  readonly onSwapped: () => void;
+  /** Called with the offset below which the new segment may lack records. */
+  readonly onSwapped: (endOffset: number) => void;
 }
 
 export class SegmentSwap {
@@ -103,7 +103,7 @@ export class SegmentSwap {
       else removeReplaced();
       cleaned.changeSuffix(SWAP_SUFFIX, "");
     });
-    this.#parts.onSwapped();
+    this.#parts.onSwapped(segments.endOffset(index, this.#log.endOffset));
   }
 
   /**
@@ -119,7 +119,7 @@ export class SegmentSwap {
     );
     this.#log.segments.insertAfterFirst(copy);
     this.#log.deleteSegmentsBelow(copy.baseOffset);
-    this.#parts.onSwapped();
+    this.#parts.onSwapped(copy.baseOffset);
   }
 
   /** Closes a segment that was not swapped into the log, and unlinks it if that is still possible. */

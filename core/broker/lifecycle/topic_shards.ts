@@ -95,7 +95,7 @@ export class TopicShards {
       mayBeReplaced: () =>
         partition.leadership.replicas.length > 1 &&
         partition.mayBeReplaced,
-      append: (batch, nowMs, transaction) =>
+      append: (batch, nowMs, transaction, isRedundant) =>
         this.#committed(
           partition,
           partition.append(batch, {
@@ -103,6 +103,7 @@ export class TopicShards {
             needsAll: true,
             origin: "coordinator",
             isOwnWork: true,
+            isRedundant,
             verification: transaction?.verification,
           }),
         ),

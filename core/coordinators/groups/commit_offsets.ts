@@ -3,6 +3,7 @@
 // Source: Kafka protocol guide; KIP-447; observed on Kafka 3.9.
 
 import { addInt64, type Int64 } from "../../platform/base/int64.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
 import type { Decision, InTransaction, Now } from "../shards/shard_content.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { CoordinatorRecord } from "./coordinator_record.ts";
@@ -52,7 +53,25 @@ export function commitOffsets(
   now: Now,
 ): GroupDecision<PartitionCodes> {
   checkCommitter(state.groups.get(request.groupId), request, now);
-  return offsetsOf(request, now);
+  const { records, response } = offsetsOf(request, now);
+  const isRedundant = records.every((record) => isRepeated(state, record));
+  return { records, response, isRedundant };
+}
+
+/** Whether a commit changes only an offset's timestamp, as an idle consumer's does. */
+function isRepeated(state: ShardState, record: CoordinatorRecord): boolean {
+  if (record.kind !== "offsetCommit" || record.value === null) return false;
+  const { key: { group, topic, partition }, value } = record;
+  const kept = state.offsets.get(group, topic, partition);
+  return kept?.offset === value.offset &&
+    kept.leaderEpoch === value.leaderEpoch &&
+    kept.metadata === value.metadata &&
+    kept.expireTimestampMs === value.expireTimestamp &&
+    // A rare repetition may be what keeps the offset from expiring.
+    Number(value.commitTimestamp) - Number(kept.commitTimestampMs) <
+      MINUTE_MS &&
+    // It would override the offset of an open transaction.
+    !state.pending.has(group, topic, partition);
 }
 
 /** A commit as part of a producer's transaction. */

@@ -199,8 +199,11 @@ export class Shard<S, R> {
    */
   run<T>(decide: (state: S, now: Now) => Decision<R, T>): T | Promise<T> {
     this.assertActive();
-    const { records, transaction, response } = decide(this.state, this.now());
-    this.append(records, transaction);
+    const { records, transaction, isRedundant, response } = decide(
+      this.state,
+      this.now(),
+    );
+    this.append(records, transaction, isRedundant);
     return this.#durable === null
       ? response
       : this.#durable.then(() => response);
@@ -210,12 +213,14 @@ export class Shard<S, R> {
    * Appends records as one batch and applies them; both or neither.
    *
    * @param transaction Set if the records take effect only when it commits.
+   * @param isRedundant As in `Decision`.
    * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, UNKNOWN_SERVER_ERROR…:
    * the errors that clients expect from a coordinator.
    */
   append(
     records: readonly R[],
     transaction: InTransaction | null = null,
+    isRedundant = false,
   ): void {
     if (records.length === 0) return;
     this.assertActive();
@@ -224,7 +229,7 @@ export class Shard<S, R> {
     const batch = content.encode(records, timestampMs, transaction);
     let durable: Promise<void> | null;
     try {
-      durable = log.append(batch, timestampMs, transaction);
+      durable = log.append(batch, timestampMs, transaction, isRedundant);
     } catch (error) {
       throw this.#asSizeError(error, records[0], batch.length) ??
         asCoordinatorError(error);

@@ -28,6 +28,8 @@ export interface Decision<R, T> {
   readonly records: readonly R[];
   /** Set if the records take effect only when a transaction commits. */
   readonly transaction?: InTransaction;
+  /** Set if losing the records in a power cut would change no outcome. They are replicated, and synced within a second. */
+  readonly isRedundant?: boolean;
   readonly response: T;
 }
 

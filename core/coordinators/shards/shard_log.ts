@@ -19,6 +19,7 @@ export interface ShardLog {
    * returns.
    *
    * @param transaction The transaction that the batch belongs to.
+   * @param isRedundant As in `Decision`.
    * @returns Resolves when the batch is as durable as the topic requires; `null` if it
    * already is.
    * @throws {KafkaError} As `PartitionLog.append`, NOT_ENOUGH_REPLICAS.
@@ -27,6 +28,7 @@ export interface ShardLog {
     batch: Uint8Array,
     nowMs: number,
     transaction: InTransaction | null,
+    isRedundant?: boolean,
   ): Promise<void> | null;
   /**
    * Resolves when every later leader is sure to have all that the log has now; `null` if

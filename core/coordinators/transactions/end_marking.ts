@@ -181,7 +181,8 @@ export class EndMarking {
     const { shard, prepared } = ending;
     const done = complete(prepared, shard.now().wallMs);
     try {
-      shard.append([recordOf(done)]);
+      // Without this record, the next leader only repeats the markers.
+      shard.append([recordOf(done)], null, true);
     } catch (error) {
       this.#failed(ending, error);
     }

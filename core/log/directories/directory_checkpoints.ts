@@ -12,6 +12,7 @@ import {
 import { CHECKPOINT_FILES, type CheckpointKind } from "./checkpoint_kinds.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { LogDirectoryState } from "./log_directory_state.ts";
+import { defersOnlyRedundant } from "../journal/journal_rules.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { replaceFile } from "../../platform/host/replace_file.ts";
 import { RecreatedLogs } from "./recreated_logs.ts";
@@ -109,8 +110,9 @@ export class DirectoryCheckpoints {
     const offsets: OffsetCheckpoint = new Map();
     for (const [name, log] of this.#options.logs) {
       if (kind === "recoveryPoint") offsets.set(name, log.recoveryPoint);
-      else if (kind === "highWatermark") offsets.set(name, log.highWatermark);
-      else if (kind === "cleaned") {
+      else if (kind === "highWatermark") {
+        offsets.set(name, highWatermarkToSave(log));
+      } else if (kind === "cleaned") {
         if (log.cleanedOffset !== null) offsets.set(name, log.cleanedOffset);
       } else if (
         log.mayHoldEarlier ||
@@ -134,4 +136,11 @@ export class DirectoryCheckpoints {
       throw this.#options.state.toStorageError(error);
     }
   }
+}
+
+/** A start reports a log that ends below this offset. */
+function highWatermarkToSave(log: PartitionLog): number {
+  return defersOnlyRedundant(log.topic, log.config)
+    ? Math.min(log.highWatermark, log.durableEnd.offset)
+    : log.highWatermark;
 }

@@ -7,7 +7,7 @@
 // Up to two rounds are written at a time, and the next collects entries meanwhile. They become
 // durable in order. Two files take turns. When one has had its turn, it is recycled:
 //
-//   its logs are flushed ─► a round says so, durably ─► it is erased, or grows ─► it is the spare
+//   its logs are flushed ─► a round says so, durably ─► it may be erased, or grow ─► it is the spare
 //
 // The journal may decline an append: before its files exist, or while one is full and the other
 // is not recycled. The log then syncs its own segment, so nothing ever waits for space here.
@@ -39,7 +39,6 @@ import {
   FIRST_FILE_BYTES,
   isNearlyFull,
   mayUse,
-  mustErase,
   nextFileBytes,
   roundBytesMax,
   TURN_MS,
@@ -70,12 +69,14 @@ interface JournalOptions {
 /** The entries of one write. */
 export class Round {
   readonly sequence: number;
+  readonly turn: number;
   readonly outcome = Promise.withResolvers<void>();
   /** Whether it is written as soon as possible. */
   isDue = false;
 
-  constructor(sequence: number) {
+  constructor(sequence: number, turn: number) {
     this.sequence = sequence;
+    this.turn = turn;
     this.outcome.promise.catch(ignore);
   }
 }
@@ -88,8 +89,10 @@ export class Journal {
   #files: JournalFile[] = [];
   /** The logs with entries in this turn. */
   #logs = new Set<JournaledLog>();
+  #turn = 0;
   #turnStartMs = 0;
   #isTurnOver = false;
+  #generation = 0;
   /** The calls of `eraseAll` in progress. */
   #eraserCount = 0;
   /** The round that takes entries, and its buffer. */
@@ -135,9 +138,9 @@ export class Journal {
     }
     const round = this.#openRound();
     this.#buffer.add(entry);
-    if (round !== last) this.#logs.add(log);
-    if (file.holdsSinceMs === null) {
-      file.holdsSinceMs = this.#options.host.clock.monotonicMs();
+    if (round.turn !== last?.turn) this.#logs.add(log);
+    if (!file.records.hasTurnRecords) {
+      file.records.added(this.#generation);
       this.#endTurnLater();
     }
     if (sizeBytes >= DEFERRED_BYTES_MAX) this.#hurry(round);
@@ -190,17 +193,30 @@ export class Journal {
     return round.outcome.promise;
   }
 
+  /** The records of earlier generations are gone, or will be within a minute. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  /** Starts a new generation, because a log has deleted a record that may be here. */
+  forget(): void {
+    if (this.#state !== "open") return;
+    this.#generation++;
+    const nowMs = this.#options.host.clock.monotonicMs();
+    for (const { records } of this.#files) records.deleted(nowMs);
+    this.#endTurnLater();
+  }
+
   /** Ends turns until no file has a record that it has now. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   async eraseAll(): Promise<void> {
-    const holding = this.#files
-      .filter(({ holdsSinceMs }) => holdsSinceMs !== null)
-      .map((file) => ({ file, count: file.eraseCount }));
+    this.forget();
+    const generation = this.#generation;
     this.#eraserCount++;
     try {
       for (;;) {
         this.#options.state.assertOnline();
         if (this.#state === "closed") throw this.#closedError();
-        if (holding.every(({ file, count }) => file.eraseCount > count)) return;
+        if (!this.#holdsBefore(generation)) return;
         await (this.#preparing ?? this.#endTurn());
       }
     } finally {
@@ -227,6 +243,10 @@ export class Journal {
     if (this.#writeCount > 0) await this.#written;
     if (this.#preparing !== null) await this.#preparing;
     for (const file of this.#files.splice(0)) file.close();
+  }
+
+  #holdsBefore(generation: number): boolean {
+    return this.#files.some(({ records }) => records.holdsBefore(generation));
   }
 
   readonly #isOpen = (): boolean => this.#state === "open";
@@ -292,7 +312,7 @@ export class Journal {
 
   #openRound(): Round {
     if (this.#round !== null) return this.#round;
-    const round = this.#round = new Round(++this.#sequence);
+    const round = this.#round = new Round(++this.#sequence, this.#turn);
     this.#cancelDeferred ??= this.#options.host.clock.after(DEFERRED_MS, () => {
       this.#cancelDeferred = null;
       if (this.#round !== null) this.#hurry(this.#round);
@@ -364,7 +384,9 @@ export class Journal {
     const fillMs = wasFull ? clock.monotonicMs() - this.#turnStartMs : Infinity;
     this.#files = [spare, used];
     spare.position = BLOCK_BYTES;
+    spare.records.turnStarted();
     this.#logs = new Set();
+    this.#turn++;
     this.#turnStartMs = clock.monotonicMs();
     this.#isTurnOver = false;
     // The caller may be in the middle of an append.
@@ -382,9 +404,14 @@ export class Journal {
       this.#durableFirstLive === firstLive,
       "A file is overwritten only once no replay needs it",
     );
-    const heldMs = clock.monotonicMs() - (used.holdsSinceMs ?? Infinity);
-    if (this.#eraserCount > 0 || mustErase(heldMs, wasFull)) {
-      await used.erase(this.#isOpen);
+    const erasure = used.records.erasureAfterTurn(
+      this.#generation,
+      clock.monotonicMs(),
+      wasFull && this.#eraserCount === 0,
+    );
+    if (erasure !== null) {
+      await used.erase(erasure, this.#isOpen);
+      used.records.erased(erasure, this.#generation);
     }
     if (!this.#isOpen()) return;
     const sizeBytes = nextFileBytes({
@@ -396,11 +423,14 @@ export class Journal {
     await used.growTo(sizeBytes, this.#isOpen);
   }
 
-  /** Ends a turn from time to time, until neither file holds a record. */
+  /** Ends a turn from time to time, until all records are synced in their logs, and the deleted ones are gone. */
   #endTurnLater(): void {
     this.#cancelTurn ??= this.#options.host.clock.after(TURN_MS, () => {
       this.#cancelTurn = null;
-      if (this.#files.some(({ holdsSinceMs }) => holdsSinceMs !== null)) {
+      if (
+        this.#files[0].records.hasTurnRecords ||
+        this.#holdsBefore(this.#generation)
+      ) {
         this.#endTurnLater();
         this.#endTurn().catch(ignore);
       } else if (this.#round === null) {

@@ -13,6 +13,7 @@ import {
   HostError,
 } from "../../platform/host/host.ts";
 import { QueuedFile } from "../writer/queued_file.ts";
+import { type Erasure, HeldRecords } from "./held_records.ts";
 import { BLOCK_BYTES, encodeHeader } from "./journal_format.ts";
 import { FIRST_FILE_BYTES } from "./journal_rules.ts";
 
@@ -31,10 +32,7 @@ export class JournalFile {
   sizeBytes = FIRST_FILE_BYTES;
   /** Where the next round starts. */
   position = BLOCK_BYTES;
-  /** When it got its oldest record, in monotonic time; `null` if it holds none. */
-  holdsSinceMs: number | null = null;
-  /** How often it was overwritten with zeros. */
-  eraseCount = 0;
+  readonly records = new HeldRecords();
   readonly #disk: Disk;
   readonly #file: File;
   readonly #whenFull: WhenFull;
@@ -96,14 +94,11 @@ export class JournalFile {
     return this.#untilWritten(() => this.#write(blocks, position));
   }
 
-  /** Overwrites all rounds with zeros. @throws {HostError} Never of a transient kind. */
-  async erase(goesOn: () => boolean): Promise<void> {
-    await this.#untilWritten(() =>
-      this.#zero(BLOCK_BYTES, this.#usedBytes, goesOn)
-    );
-    this.#usedBytes = BLOCK_BYTES;
-    this.holdsSinceMs = null;
-    this.eraseCount++;
+  /** Overwrites rounds with zeros, after a turn. @throws {HostError} Never of a transient kind. */
+  async erase(erasure: Erasure, goesOn: () => boolean): Promise<void> {
+    const from = erasure === "all" ? BLOCK_BYTES : this.position;
+    await this.#untilWritten(() => this.#zero(from, this.#usedBytes, goesOn));
+    this.#usedBytes = from;
   }
 
   /** Nothing depends on the new space, so after a failure the file only keeps its size. */

@@ -5,7 +5,7 @@ import { KIB, MIB } from "../../platform/base/units.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 
 /** An append of this size is synced in its segment, which is as fast and writes half the bytes. */
-export const LARGE_BYTES = 64 * KIB;
+export const LARGE_BYTES = 16 * KIB;
 export const FIRST_FILE_BYTES = 128 * KIB;
 export const FILE_BYTES_MAX = 128 * MIB;
 /** Limits the memory of each of the three buffers. */
@@ -13,10 +13,8 @@ const ROUND_BYTES_MAX = 8 * MIB;
 /** What nothing waits for is synced after this time, or once a round has this size. */
 export const DEFERRED_MS = 750;
 export const DEFERRED_BYTES_MAX = MIB;
-/** While a file holds records, the files take turns at least this often. */
+/** A turn with records ends after this time, and so does any turn while a file holds a deleted record. */
 export const TURN_MS = 20_000;
-/** Under load, a file is not erased after each turn. With two more turns, this stays below a minute. */
-const ERASE_AFTER_MS = 10_000;
 /** The files grow if a turn was shorter than this. */
 const SHORT_TURN_MS = 5000;
 const GROWTH_FACTOR = 4;
@@ -26,7 +24,7 @@ const FREE_SHARE = 1 / 32;
 /** When an append becomes durable: before its acknowledgement, within a second, or when the system decides. */
 export type Durability = "awaited" | "deferred" | "cached";
 
-/** @param skipsSync Whether the producer has asked for `acks=0` or `acks=1`. */
+/** @param skipsSync As in `AppendOptions`. */
 export function durabilityOf(
   topic: string,
   config: Pick<TopicConfig, "flush.messages" | "write.caching">,
@@ -38,6 +36,15 @@ export function durabilityOf(
     return "cached";
   }
   return skipsSync ? "deferred" : "awaited";
+}
+
+/** Whether all that a topic leaves unsynced is redundant, so that a power cut takes nothing that counts. */
+export function defersOnlyRedundant(
+  topic: string,
+  config: Pick<TopicConfig, "flush.messages" | "write.caching">,
+): boolean {
+  return (topic === "__consumer_offsets" || topic === "__transaction_state") &&
+    durabilityOf(topic, config, false) === "awaited";
 }
 
 export interface FileUse {
@@ -77,9 +84,4 @@ export function nextFileBytes(facts: {
 
 export function mayUse(fileBytes: number, freeBytes: number): boolean {
   return fileBytes <= freeBytes * FREE_SHARE;
-}
-
-/** Whether to overwrite a file with zeros after its turn. @param heldMs The age of its oldest record. */
-export function mustErase(heldMs: number, wasFull: boolean): boolean {
-  return !wasFull || heldMs >= ERASE_AFTER_MS;
 }

@@ -31,6 +31,9 @@ export class LogDurability implements JournaledLog {
   #label: Uint8Array | null = null;
   /** The round of the last append that is in the journal. */
   #round: Round | null = null;
+  /** The journal's generation at that append, and the log's first offset that it got in that generation. */
+  #generation = -1;
+  #heldFromOffset = 0;
   #mustFlushNext = false;
   /** The flush that acknowledgements wait for, and how far they know it to reach. */
   #flushing:
@@ -72,12 +75,28 @@ export class LogDurability implements JournaledLog {
       ? null
       : this.#addToJournal(segment, batches);
     this.#mustFlushNext = false;
-    this.#round = round ?? this.#round;
+    if (round !== null) this.#journaled(round);
     this.end.appended(endOffset, round);
     if (durability === "awaited") this.#end.awaitAll();
     else if (durability === "deferred" && round === null) {
       this.#flusher.flushWithin(DEFERRED_MS);
     }
+  }
+
+  #journaled(round: Round): void {
+    this.#round = round;
+    const { generation } = this.#journal!;
+    if (generation === this.#generation) return;
+    this.#generation = generation;
+    this.#heldFromOffset = this.#end.logEndOffset;
+  }
+
+  /** The log has deleted records below an offset, so the journal's copies must go too. */
+  deletedBelow(offset: number): void {
+    const journal = this.#journal;
+    if (
+      journal?.generation === this.#generation && this.#heldFromOffset < offset
+    ) journal.forget();
   }
 
   #addToJournal(segment: Segment, batches: Uint8Array): Round | null {
@@ -143,6 +162,7 @@ export class LogDurability implements JournaledLog {
       active?.baseOffset ?? 0,
       active?.sizeBytes ?? 0,
     );
+    this.deletedBelow(Infinity);
     this.#flushing = null;
     this.#mustFlushNext = true;
   }
@@ -155,6 +175,7 @@ export class LogDurability implements JournaledLog {
   /** The folder no longer has the log's name. */
   removed(): void {
     this.#limit(EntryKind.TRUNCATED, 0, 0);
+    this.deletedBelow(Infinity);
     this.#label = null;
   }
 

@@ -17,6 +17,7 @@ import {
   type DataLosses,
 } from "../../platform/metrics/data_loss.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { defersOnlyRedundant } from "../../log/journal/journal_rules.ts";
 import { isInternalTopic } from "../metadata/topic_name.ts";
 import type { Partition } from "./partition.ts";
 
@@ -151,6 +152,9 @@ export class ReplicaTruncator {
     }
     const kept =
       `The records are kept in "${path}"; read them with kq log dump`;
+    if (!mayHaveAcksAll && defersOnlyRedundant(log.topic, log.config)) {
+      return this.#logger(`${summary}. ${kept}`, INFO);
+    }
     if (offset >= acknowledgedEnd) {
       const verdict = mayHaveAcksAll
         ? "may have been acknowledged"

@@ -6,7 +6,10 @@
 // only what is written, so their progress is measured against that.
 
 import { ignore } from "../../../platform/base/ignore.ts";
-import { durabilityOf } from "../../../log/journal/journal_rules.ts";
+import {
+  durabilityOf,
+  LARGE_BYTES,
+} from "../../../log/journal/journal_rules.ts";
 import { type AppendResult, nothingAppended } from "../../../log/log_parts.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import type { InspectedAppend } from "../../../log/prepare_append.ts";
@@ -40,6 +43,8 @@ export interface LeaderAppendOptions {
   readonly verification?: VerificationGuard | null;
   /** The broker has just built the batch itself; it is not checked again. */
   readonly isOwnWork?: boolean;
+  /** Losing the records would change no outcome, so even `needsAll` waits for no disk. */
+  readonly isRedundant?: boolean;
 }
 
 export interface Appended {
@@ -143,6 +148,9 @@ export class Leader<P extends LedPartition> {
     }
     if (isLeaderAck) this.#checkStillLeader();
     this.#growing();
+    // A replay would have to set aside what follows a large append that is not synced.
+    const skipsSync = !options.needsAll ||
+      options.isRedundant === true && bytes.length < LARGE_BYTES;
     const appended = this.#appended(
       this.log.append(bytes, {
         leaderEpoch: this.#leaderEpoch,
@@ -153,11 +161,11 @@ export class Leader<P extends LedPartition> {
         onNewProducer: options.onNewProducer,
         isOwnWork: options.isOwnWork,
         verification: options.verification,
-        skipsSync: !options.needsAll,
+        skipsSync,
         // Batches that keep their offsets come in several parts, each after the last.
         mayDefer: origin !== "replica",
       }),
-      options.needsAll ? "all" : isLeaderAck ? "leader" : "none",
+      !skipsSync ? "all" : isLeaderAck ? "leader" : "none",
     );
     if (isPlain) this.#partition.acks.acceptedPlain(appended.endOffset);
     return appended;
