@@ -14,11 +14,15 @@ import {
   untilQuiet,
 } from "./servers.ts";
 import { timed } from "../../harness/probe.ts";
+import { describeDisk, deviceStatOf } from "./disk_rates.ts";
 import { warmUp } from "./warm_up.ts";
 import { type Contender, KeyedTable } from "../report/keyed_table.ts";
 import { ROUNDS } from "../report/table.ts";
 
 const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
+const SUSTAINED_SECONDS = Number(
+  Deno.env.get("KQ_BENCH_SUSTAINED_SECONDS") ?? 20,
+);
 const HAS_KAFKA = Deno.env.get("KQ_BENCH_KAFKA") !== "off";
 const EXTRA_ROUNDS = Number(Deno.env.get("KQ_BENCH_EXTRA_ROUNDS") ?? 1);
 const HAS_VARIANTS = Deno.env.get("KQ_BENCH_VARIANTS") !== "off";
@@ -98,6 +102,11 @@ export class KeyedBench {
     );
   }
 
+  /** Prints what the disk does without a broker. */
+  async measureDisk(): Promise<void> {
+    console.log(await describeDisk(this.#directory));
+  }
+
   /** Prints the selected loads' rows, and sets the exit code. */
   async run(loads: readonly KeyedLoad[]): Promise<void> {
     for (const load of loads.filter(isSelected)) await this.#runLoad(load);
@@ -130,8 +139,14 @@ export class KeyedBench {
   }
 
   async #runLoad(
-    { title, options, isExtra, comparesDurability, variants = [] }: KeyedLoad,
+    { title, options, isExtra, isSustained, comparesDurability, variants = [] }:
+      KeyedLoad,
   ): Promise<void> {
+    const sustained = isSustained &&
+      {
+        settle: SUSTAINED_SECONDS,
+        device: await deviceStatOf(this.#directory),
+      };
     await using stack = new AsyncDisposableStack();
     let contenders = this.#clusters.flatMap((target): Contender[] => {
       const base: Contender = { target, rates: options.rates, turns: [] };
@@ -165,7 +180,8 @@ export class KeyedBench {
             ...options,
             rates,
             config,
-          }, TURN_SECONDS);
+            ...sustained,
+          }, isSustained ? SUSTAINED_SECONDS : TURN_SECONDS);
           if (round >= 0) turns.push(turn);
           // The next turn's syncs must not pay for what this turn has left in the page cache.
           await timed("sync", ["-f", this.#directory]);

@@ -19,6 +19,8 @@ interface DriverOptions {
   readonly backlog?: number;
   readonly syscalls?: boolean;
   readonly waits?: boolean;
+  readonly settle?: number;
+  readonly device?: string;
 }
 
 export interface KeyedLoad {
@@ -26,6 +28,8 @@ export interface KeyedLoad {
   readonly options: DriverOptions;
   /** Has a single turn unless `KQ_BENCH_EXTRA_ROUNDS` is set. */
   readonly isExtra?: boolean;
+  /** Runs until the page cache is full before it is measured, and counts the disk's writes. */
+  readonly isSustained?: boolean;
   /** Each cluster also takes turns with the durability that is not its default, and is compared with itself. */
   readonly comparesDurability?: boolean;
   /** Clusters that take turns with the ordinary ones, and run only for this load. */
@@ -51,6 +55,9 @@ const NO_RESULT = {
   /** Of all brokers, per record. */
   syscalls: NaN,
   backlogRate: NaN,
+  diskMb: NaN,
+  /** What the disk writes for each byte of the replicas' record values. */
+  diskFactor: NaN,
 };
 export type KeyedResult = typeof NO_RESULT;
 
@@ -136,15 +143,25 @@ export const securedLoads: readonly KeyedLoad[] = [
 
 export function fsyncLoads(nodeCount: number): KeyedLoad[] {
   const saturated = { ...NO_KEYS, rates: [SATURATED] };
-  return Object.entries({
+  const nodes = nodeCount === 1 ? "one node" : "three nodes";
+  const short = Object.entries({
     "keyed": { rates: TWO_RATES },
     "no keys": saturated,
     "a client waits for each record": { ...saturated, waits: true },
   }).map(([name, options]) => ({
-    title: `${nodeCount === 1 ? "one node" : "three nodes"}, ${name}`,
+    title: `${nodes}, ${name}`,
     options,
     comparesDurability: true,
   }));
+  const sustained = Object.entries({
+    "keyed": { rates: [SATURATED] },
+    "no keys": saturated,
+  }).map(([name, options]) => ({
+    title: `${nodes}, sustained, ${name}`,
+    options,
+    isSustained: true,
+  }));
+  return nodeCount === 1 ? short : [...short, ...sustained];
 }
 
 export class KeyedDriver {

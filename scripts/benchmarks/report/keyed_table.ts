@@ -23,6 +23,8 @@ const COLUMNS: Record<keyof KeyedResult, string> = {
   threadUs: "busiest thread, µs per batch",
   syscalls: "system calls per record",
   backlogRate: "backlog records/s",
+  diskMb: "disk MB/s",
+  diskFactor: "disk bytes per byte",
 };
 
 export class KeyedTable {

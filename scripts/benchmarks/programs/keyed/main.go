@@ -17,8 +17,6 @@ import (
 const (
 	clientCount = 4
 	valueBytes  = 1024
-	// Each rate runs this long before it is measured.
-	settleTime = 400 * time.Millisecond
 	// The time that a turn may take besides its measurements.
 	timeout = 90 * time.Second
 )
@@ -28,6 +26,8 @@ var (
 	pids           = flag.String("pids", "", "the processes whose CPU time counts")
 	rates          = flag.String("rates", "0", "records/s of all producers together; 0 saturates")
 	seconds        = flag.Float64("seconds", 2, "how long each rate is measured")
+	settleSeconds  = flag.Float64("settle", 0.4, "how long each rate runs before it is measured")
+	deviceStat     = flag.String("device", "", "a block device's stat file: counts what the device writes")
 	partitionCount = flag.Int("partitions", 100, "partitions of the topic")
 	hasKeys        = flag.Bool("keys", true, "whether records have random keys")
 	topicConfig    = flag.String("config", "", "a topic config, as NAME=VALUE")
@@ -67,7 +67,8 @@ func waitUntil(isDone func() bool) {
 func main() {
 	flag.Parse()
 	duration := time.Duration(*seconds * float64(time.Second))
-	time.AfterFunc(timeout+duration*time.Duration(len(numbers(*rates))), func() { check(context.DeadlineExceeded) })
+	settleTime := time.Duration(*settleSeconds * float64(time.Second))
+	time.AfterFunc(timeout+(settleTime+duration)*time.Duration(len(numbers(*rates))), func() { check(context.DeadlineExceeded) })
 
 	step = "creating the topic"
 	admin := newAdmin()
@@ -84,7 +85,7 @@ func main() {
 	}
 	for _, rate := range numbers(*rates) {
 		step = fmt.Sprint("producing at the rate ", rate)
-		check(json.NewEncoder(os.Stdout).Encode(measure(load, rate, duration)))
+		check(json.NewEncoder(os.Stdout).Encode(measure(load, rate, settleTime, duration)))
 	}
 	step = "deleting the topic"
 	load.close()

@@ -18,12 +18,12 @@ import (
 type sample struct {
 	time                           time.Time
 	received, batches, backlogRead int64
-	cpuNs                          int64
+	cpuNs, diskBytes               int64
 	threadCpuNs                    map[string]int64
 }
 
 func takeSample(l *load) sample {
-	s := sample{time.Now(), l.received.Load(), l.batches.Load(), l.backlogRead.Load(), 0, map[string]int64{}}
+	s := sample{time.Now(), l.received.Load(), l.batches.Load(), l.backlogRead.Load(), 0, writtenBytes(), map[string]int64{}}
 	for _, pid := range numbers(*pids) {
 		s.cpuNs += processCpuNs(pid)
 	}
@@ -38,6 +38,16 @@ func takeSample(l *load) sample {
 		}
 	}
 	return s
+}
+
+// The seventh counter is the number of written sectors.
+func writtenBytes() int64 {
+	if *deviceStat == "" {
+		return 0
+	}
+	text, err := os.ReadFile(*deviceStat)
+	check(err)
+	return 512 * int64(numbers(strings.Fields(string(text))[6])[0])
 }
 
 func processCpuNs(pid int) int64 {
@@ -68,7 +78,7 @@ func eventRate(duration time.Duration, events ...string) (rate float64) {
 }
 
 // The fields of `KeyedResult`. A record counts when a consumer of the group has it.
-func measure(l *load, rate int, duration time.Duration) map[string]float64 {
+func measure(l *load, rate int, settleTime, duration time.Duration) map[string]float64 {
 	result := map[string]float64{}
 	var isOver atomic.Bool
 	go func() {
@@ -96,6 +106,11 @@ func measure(l *load, rate int, duration time.Duration) map[string]float64 {
 		result["p50Ms"] = latencies[len(latencies)/2].Seconds() * 1e3
 		result["p99Ms"] = latencies[len(latencies)*99/100].Seconds() * 1e3
 		result["cpuUs"] = float64(after.cpuNs-before.cpuNs) / 1e3 / records
+		if *deviceStat != "" {
+			diskBytes := float64(after.diskBytes - before.diskBytes)
+			result["diskMb"] = diskBytes / 1e6 / seconds
+			result["diskFactor"] = diskBytes / (records * valueBytes * float64(*replicaCount))
+		}
 		var busiestNs int64
 		for path, ns := range after.threadCpuNs {
 			busiestNs = max(busiestNs, ns-before.threadCpuNs[path])
