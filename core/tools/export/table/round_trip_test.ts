@@ -137,11 +137,13 @@ Deno.test("records come back from the files of a growing table", async () => {
         deepEqual(mergedTable(table ?? grown, grown), grown);
         const rows = new TableRows(table = grown);
         rows.begin(kept);
-        const fits = addresses.map((at, index) => {
-          if (index === 5) rows.endGroup();
-          return rows.add(record.at(at), PLAIN) === Fit.EXACT;
-        });
-        const file = rows.finish();
+        const fits: boolean[] = [];
+        for (const [index, at] of addresses.entries()) {
+          if (index === 5) await rows.endGroup();
+          fits.push(rows.add(record.at(at), PLAIN) === Fit.EXACT);
+        }
+        await rows.endGroup();
+        const file = await rows.finish();
         kept.release();
         const source: ByteSource = {
           name: "file",

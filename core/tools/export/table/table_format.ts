@@ -73,7 +73,7 @@ class TableFiles {
   ): Promise<FileContent> {
     const encoded = this.#turn.then(() => this.#encode(file, others));
     this.#turn = encoded.catch(() => {});
-    const bytes = await encoded;
+    const bytes = await (await encoded).bytes;
     return {
       deliver: (use) => use(bytes),
       deliverParts: (use) => use([bytes]),
@@ -90,10 +90,11 @@ class TableFiles {
     );
   }
 
+  /** Resolves when the buffers are free, which is before the file's bytes are complete. */
   async #encode(
     file: FileRecords,
     others: () => FileRecords[],
-  ): Promise<Uint8Array> {
+  ): Promise<{ bytes: Promise<Uint8Array> }> {
     if (this.#rows === null) await this.#extend([others()]);
     for (;;) {
       const { unfit, novel } = await this.#addRows(this.#rows!, file);
@@ -101,7 +102,8 @@ class TableFiles {
       if (novel.length > 0 && await this.#extend(sampled)) continue;
       this.#unfit.count += unfit.count;
       this.#unfit.first ||= unfit.first;
-      return this.#rows!.finish().slice();
+      await this.#rows!.endGroup();
+      return { bytes: this.#rows!.finish() };
     }
   }
 
@@ -115,7 +117,7 @@ class TableFiles {
     rows.begin(kept);
     for (let index = 0; index < addresses.length; index++) {
       if (rows.isGroupFull) {
-        rows.endGroup();
+        await rows.endGroup();
         await giveWay(this.context.host.clock);
       }
       const found = this.contents.of(record.at(addresses[index]));
@@ -153,7 +155,7 @@ class TableFiles {
       sample.extend(known, key, this.reserved)
     );
     if (table === this.#rows?.table) return false;
-    this.#rows = new TableRows(table);
+    this.#rows = new TableRows(table, this.context.host.threads);
     return true;
   }
 }

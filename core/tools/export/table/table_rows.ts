@@ -3,7 +3,7 @@
 import type { TopicPartition } from "../../../client/metadata.ts";
 import { encodeUtf8, isUtf8 } from "../../../platform/base/bytes.ts";
 import { MIB } from "../../../platform/base/units.ts";
-import { compress } from "../../../platform/compress/codecs.ts";
+import type { Threads } from "../../../platform/host/threads.ts";
 import type { ColumnBuffer } from "../../../processing/sql/parquet/column_buffer.ts";
 import { ColumnWriter } from "../../../processing/sql/parquet/column_writer.ts";
 import { skipBlanks } from "../../../processing/values/json_scan.ts";
@@ -48,17 +48,16 @@ export class TableRows {
   readonly #spellings = new SpellingWriter();
   readonly #accepted = new WeakMap<ColumnType, boolean>();
   readonly #groupRowCountMax: number;
-  #blocks: TableMetadata["spellings"][number][] = [];
   #topic: Uint8Array = new Uint8Array(0);
   #partition = 0;
   #rowCount = 0;
   #inputBytes = 0;
 
-  constructor(readonly table: Table) {
+  constructor(readonly table: Table, threads?: Threads) {
     const { buffers } = this.#writer = new ColumnWriter([
       ...recordColumns(table.key),
       ...sqlFieldsOf(table.columns),
-    ]);
+    ], threads);
     this.#buffers = Object.fromEntries(
       RECORD_BUFFERS.map((name, index) => [name, buffers[index]]),
     ) as Record<typeof RECORD_BUFFERS[number], ColumnBuffer>;
@@ -78,7 +77,6 @@ export class TableRows {
     this.#spellings.take();
     this.#topic = encodeUtf8(topic);
     this.#partition = partition;
-    this.#blocks = [];
     this.#rowCount = this.#inputBytes = 0;
   }
 
@@ -114,29 +112,22 @@ export class TableRows {
     return fit;
   }
 
-  endGroup(): void {
+  async endGroup(): Promise<void> {
     if (this.#rowCount === 0) return;
     const { topic, partition } = this.#buffers;
     topic.bytes(this.#topic);
     partition.int32(this.#partition);
     for (const each of [topic, partition]) each.repeat(this.#rowCount);
-    this.#writer.writeGroup(this.#rowCount);
-    const spellings = this.#spellings.take();
-    const block = compress("zstd", spellings, { level: 1 });
-    const position = this.#writer.writeBlock(block);
-    this.#blocks.push([position, block.length, spellings.length]);
+    await this.#writer.writeGroup(this.#rowCount, this.#spellings.take());
     this.#rowCount = this.#inputBytes = 0;
   }
 
-  /** @returns The file, which is valid until the next `begin`. */
-  finish(): Uint8Array {
-    this.endGroup();
-    const metadata: TableMetadata = {
-      version: 1,
-      ...this.table,
-      spellings: this.#blocks,
-    };
-    return this.#writer.finish({ [METADATA_KEY]: JSON.stringify(metadata) });
+  /** Ends the file after its last `endGroup`. The next file can begin before this has resolved. */
+  finish(): Promise<Uint8Array> {
+    return this.#writer.finish((spellings) => {
+      const metadata: TableMetadata = { version: 1, ...this.table, spellings };
+      return { [METADATA_KEY]: JSON.stringify(metadata) };
+    });
   }
 
   #addKey(record: KeptRecord, decoded: Uint8Array | null): void {
