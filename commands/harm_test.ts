@@ -259,7 +259,12 @@ const ROWS: readonly Row[] = [
 ];
 
 /** Their harm needs another kind of cluster: see `remove_voter_test.ts` and `redrive_test.ts`. */
-const TESTED_ELSEWHERE = ["kraft remove-voter", "queue redrive"];
+const TESTED_ELSEWHERE = [
+  "capture",
+  "capture remove",
+  "kraft remove-voter",
+  "queue redrive",
+];
 
 /**
  * These do only what their line names, or reject the rest whatever the caller is.

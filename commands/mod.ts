@@ -655,6 +655,21 @@ export const commands: CommandTable = [
     load: () => import("./mirror/return.ts"),
   },
   {
+    name: "capture",
+    summary: "Copy PostgreSQL tables into topics, and follow their changes",
+    load: () => import("./capture/capture.ts"),
+  },
+  {
+    name: "capture status",
+    summary: "Show a capture's lag, and the WAL that its slot retains",
+    load: () => import("./capture/status.ts"),
+  },
+  {
+    name: "capture remove",
+    summary: "Drop a capture's replication slot and publication",
+    load: () => import("./capture/remove.ts"),
+  },
+  {
     name: "streams run",
     summary: "Run a stream application in one or more processes",
     load: () => import("./streams/run.ts"),

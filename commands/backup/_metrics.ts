@@ -1,18 +1,11 @@
 // Serves the state of `kq backup create --follow` to Prometheus.
 
 import type { Address, Host } from "../../core/platform/host/host.ts";
-import { plainReply } from "../../core/platform/http/http_reply.ts";
+import type { HttpServer } from "../../core/platform/http/http_server.ts";
 import {
-  type HttpServer,
-  startHttpServer,
-} from "../../core/platform/http/http_server.ts";
-import { only } from "../../core/platform/monitor/mbean.ts";
-import { JobTurn } from "../../core/platform/host/turns.ts";
-import {
-  kindOf,
-  metricsReply,
-  metricsText,
-} from "../../core/platform/monitor/prometheus.ts";
+  type MetricRow,
+  startMetricsServer,
+} from "../../core/tools/servers/metrics_server.ts";
 
 export interface FollowStatus {
   readonly startedMs: number;
@@ -30,7 +23,7 @@ export function serveMetrics(
   address: Address,
   status: FollowStatus,
 ): Promise<HttpServer> {
-  const rows: [name: string, help: string, read: () => number][] = [
+  const rows: MetricRow[] = [
     [
       "kq_backup_age_seconds",
       "Time since the newest backup last matched the cluster, or since the start",
@@ -55,13 +48,5 @@ export function serveMetrics(
       () => status.incompleteCount,
     ],
   ];
-  const text = metricsText(rows.map(([name, help, read]) => (
-    { name, help, read, kind: kindOf(name), labels: {}, subjects: only(null) }
-  )));
-  return startHttpServer(host, address, ({ path }) =>
-    Promise.resolve(
-      path === "/metrics"
-        ? metricsReply(text, new JobTurn(host.clock))
-        : plainReply(404, "not found; use /metrics"),
-    ));
+  return startMetricsServer(host, address, rows);
 }

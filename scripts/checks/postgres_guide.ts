@@ -11,6 +11,7 @@ import { Shell } from "../docs/examples/shell.ts";
 import { stepsOf } from "../docs/examples/steps.ts";
 import { read } from "../docs/manual.ts";
 import { startPostgres } from "../harness/postgres.ts";
+import { usePostgres } from "./postgres_shell.ts";
 
 const steps = stepsOf(read("docs/start/load-and-export.md"));
 const load = steps.find(({ command }) => command.includes("-- psql"))!.command;
@@ -20,17 +21,7 @@ await shell.broker();
 const port = freePorts();
 const { process, bin, sql } = await startPostgres(shell.work, port);
 try {
-  const variables = {
-    PGHOST: "127.0.0.1",
-    PGPORT: `${port}`,
-    PGUSER: "shop",
-    PGDATABASE: "postgres",
-  };
-  // The page's `kq` runs in this process, so its commands inherit this environment.
-  for (const [name, value] of Object.entries(variables)) {
-    Deno.env.set(name, shell.env[name] = value);
-  }
-  Deno.env.set("PATH", `${bin}:${Deno.env.get("PATH")}`);
+  usePostgres(shell, bin, port);
   const { differing, failures } = await runSteps(steps, shell);
   deepEqual([...failures, ...differing.values()], []);
 

@@ -4,14 +4,14 @@ import { deepEqual, equal } from "node:assert/strict";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { eventually } from "../../core/testing/wait_until.ts";
 import { freePort, startKq } from "../harness/brokers/single_broker.ts";
+import { connectClassPath } from "../harness/java/apache_kafka.ts";
 import {
-  connectClassPath,
-  SMALL_JVM,
-  toolArgs,
-} from "../harness/java/apache_kafka.ts";
+  callConnector,
+  connectorConfig,
+  startWorker,
+} from "../harness/java/debezium.ts";
 import { type Postgres, startPostgres } from "../harness/postgres.ts";
-import { ManagedProcess } from "../harness/process.ts";
-import { writeProperties } from "../harness/properties.ts";
+import type { ManagedProcess } from "../harness/process.ts";
 
 const ROWS_PER_STEP = 100;
 const WAIT = { timeoutMs: 300_000, intervalMs: 500 };
@@ -28,66 +28,22 @@ function cannotRun(reason: string): never {
   Deno.exit(1);
 }
 
-function start(name: string, command: readonly string[]): ManagedProcess {
-  const log = `${work}/${name}.log`;
-  processes.push(new ManagedProcess(command, { out: log, err: log }));
-  return processes.at(-1)!;
-}
-
 async function startBroker(): Promise<ManagedProcess> {
   const settings = { "group.initial.rebalance.delay.ms": "0" };
   processes.push((await startKq({ work, port: kqPort, settings })).process);
   return processes.at(-1)!;
 }
 
-function startWorker(): ManagedProcess {
-  const file = `${work}/worker.properties`;
-  writeProperties(file, {
-    "bootstrap.servers": `127.0.0.1:${kqPort}`,
-    "group.id": "connect",
-    "listeners": `http://127.0.0.1:${restPort}`,
-    "exactly.once.source.support": "enabled",
-    "plugin.discovery": "service_load",
-    "scheduled.rebalance.max.delay.ms": 0,
-    ...Object.fromEntries([
-      ...["config", "offset", "status"].flatMap((name) => [
-        [`${name}.storage.topic`, `connect-${name}`],
-        [`${name}.storage.replication.factor`, 1],
-      ]),
-      ...["key", "value"].flatMap((name) => [
-        [`${name}.converter`, "org.apache.kafka.connect.json.JsonConverter"],
-        [`${name}.converter.schemas.enable`, "false"],
-      ]),
-    ]),
-  });
-  const main = "org.apache.kafka.connect.cli.ConnectDistributed";
-  return start("worker", [
-    "java",
-    ...SMALL_JVM,
-    ...toolArgs(classPath, main, [file]),
-  ]);
-}
-
-async function createConnector(): Promise<void> {
-  const response = await fetch(
-    `http://127.0.0.1:${restPort}/connectors/shop/config`,
-    {
-      method: "PUT",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({
-        "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
-        "database.hostname": "127.0.0.1",
-        "database.port": postgresPort,
-        "database.user": "shop",
-        "database.password": "unused",
-        "database.dbname": "postgres",
-        "plugin.name": "pgoutput",
-        "topic.prefix": "shop",
-        "exactly.once.support": "required",
-      }),
-    },
+function addWorker(): ManagedProcess {
+  processes.push(
+    startWorker({
+      classPath,
+      work,
+      bootstrap: `127.0.0.1:${kqPort}`,
+      restPort,
+    }),
   );
-  equal(response.ok, true, await response.text());
+  return processes.at(-1)!;
 }
 
 async function insertRows(): Promise<void> {
@@ -122,11 +78,14 @@ const steps: Record<string, () => Promise<void>> = {
     await postgres.sql("CREATE TABLE orders (id int PRIMARY KEY)");
     await insertRows();
     broker = await startBroker();
-    worker = startWorker();
-    await eventually(createConnector, {
-      ...WAIT,
-      shouldGiveUp: () => worker.hasEnded,
-    });
+    worker = addWorker();
+    await callConnector(
+      worker,
+      restPort,
+      "PUT",
+      "shop/config",
+      connectorConfig(postgresPort, "shop"),
+    );
   },
   "changes arrive": insertRows,
   "changes arrive after the broker is killed": async () => {
@@ -139,7 +98,7 @@ const steps: Record<string, () => Promise<void>> = {
     await insertRows();
     await worker.end("SIGKILL");
     await insertRows();
-    worker = startWorker();
+    worker = addWorker();
   },
 };
 

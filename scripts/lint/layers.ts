@@ -58,7 +58,7 @@ const GROUPS: readonly Group[] = [
     description:
       "the commands' logic, with a folder for each subject, such as offsets, configs, groups and health",
     folders:
-      "images cli connection change access inventory topics groups offsets transactions records queues brokers events health transfer mirror reassignment nodes configs " +
+      "images cli connection change access inventory topics groups offsets transactions records queues brokers events health transfer mirror capture reassignment nodes configs " +
       "doctor bundle top perf sql_shell registry sinks loader export apply backup copy load erasure site servers zookeeper console_runner test_cluster",
   },
   {

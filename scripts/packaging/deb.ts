@@ -45,7 +45,9 @@ export async function makeDeb(work: string): Promise<string> {
 }
 
 function putServices(root: string): void {
-  for (const name of ["kq-backup.service", "kq-backup.timer"]) {
+  for (
+    const name of ["kq-backup.service", "kq-backup.timer", "kq-capture.service"]
+  ) {
     put(
       `${root}/lib/systemd/system/${name}`,
       Deno.readFileSync(`deploy/systemd/${name}`),

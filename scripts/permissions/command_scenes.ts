@@ -5,6 +5,7 @@ import { equal } from "node:assert/strict";
 import { createProducer } from "../../core/client/producer.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import type { Host } from "../../core/platform/host/host.ts";
+import { FakePostgres } from "../../core/testing/fakes/fake_postgres.ts";
 import { TestBroker } from "../../core/testing/fixtures/broker_fixture.ts";
 import {
   type Grant,
@@ -158,6 +159,26 @@ async function untilDoneOrDenied(
     );
   await running.until(() => isDone(world) || isDenied());
   return isDone(world) && !isDenied();
+}
+
+/** A super user has captured the table `a-t` before any command but `kq capture` itself. */
+function capturing(line: string): Attempt {
+  return simulated(async (world, grants) => {
+    const own = world.cluster.host(1),
+      postgres = new FakePostgres(own.clock, "a-t");
+    const host = { ...own, openPostgres: () => postgres.open(own.clock) };
+    const runAs = (user: string, line: string) =>
+      new Running(host, [
+        ...`${line} postgres://kq@db/shop`.split(" "),
+        ...world.flags(user),
+      ]).result();
+    const capture = "capture --table a-t --until-end";
+    await world.must("admin", "topic delete a-t --yes");
+    postgres.write("a-t", null, ["1", "0", "x"]);
+    if (line !== "capture") equal(await runAs("admin", capture), null);
+    await world.setGrants("alice", grants);
+    return await runAs("alice", line === "capture" ? capture : line);
+  });
 }
 
 /** Runs a mirror command as a user, from `source` to `target`. */
@@ -337,6 +358,9 @@ export const COMMAND_SCENES: Readonly<Record<string, Attempt>> = {
       ),
     );
   }),
+  "capture": capturing("capture"),
+  "capture status": capturing("capture status"),
+  "capture remove": capturing("capture remove --yes"),
   "txn abort": simulated(async (world, grants) => {
     const producer = createProducer(world.cluster.host(1), {
       ...world.settings("admin"),

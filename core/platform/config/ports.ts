@@ -99,7 +99,11 @@ export const PORTS = {
     checkedIn: "core/platform/config/broker/open_listeners.ts",
   },
   "backup metrics port": {
-    openedIn: ["commands/backup/_metrics.ts"],
+    openedIn: ["core/tools/servers/metrics_server.ts"],
+    fix: "use --metrics 127.0.0.1:PORT",
+  },
+  "capture metrics port": {
+    openedIn: ["core/tools/servers/metrics_server.ts"],
     fix: "use --metrics 127.0.0.1:PORT",
   },
   "streams metrics port": {

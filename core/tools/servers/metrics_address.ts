@@ -25,7 +25,7 @@ export function metricsAddress(
 /** Warns if other machines can reach the port; in strict mode, it throws. */
 export function checkMetricsPort(
   context: CommandContext,
-  name: "streams metrics port" | "backup metrics port",
+  name: "streams metrics port" | "backup metrics port" | "capture metrics port",
   address: Address,
 ): void {
   const warning = checkPort(

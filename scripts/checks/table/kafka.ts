@@ -299,6 +299,18 @@ export const clients: readonly Check[] = [
     printsCounts: true,
   },
   {
+    name: "captures of real PostgreSQL servers",
+    long: [`${RUN} scripts/conformance/capture.ts`, 20],
+    needs: ["micromamba"],
+    printsCounts: true,
+  },
+  {
+    name: "a capture beside Debezium",
+    long: [`${RUN} scripts/conformance/capture_debezium.ts`, 20],
+    needs: ["Java and Maven", "micromamba"],
+    printsCounts: true,
+  },
+  {
     name: "queues from the shell",
     short: [
       `${RUN} scripts/conformance/share_groups/main.ts kq "kq queue"`,

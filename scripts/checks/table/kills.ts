@@ -145,6 +145,11 @@ export const kills: readonly Check[] = [
     long: [`${RUN} scripts/kills/mirror_kills.ts --seed $SEED`, 60],
   },
   {
+    name: "kills of a capture, its broker and PostgreSQL",
+    long: [`${RUN} scripts/kills/capture_kills.ts --seed $SEED`, 30],
+    needs: ["micromamba"],
+  },
+  {
     name: "kills of a single SQL server",
     short: [`${RUN} scripts/kills/sql_kills.ts --seed $SEED --rounds 2`, 15],
   },

@@ -5,7 +5,7 @@ trap 'cat "$results"' EXIT
 
 succeeds "it installs" dpkg -i /kq.deb
 counted /opt/smoke /usr/bin/kq
-expect "systemd takes the units" "" "$(output systemd-analyze verify kq.service kq-coordinator.service kq-backup.service kq-backup.timer 2>&1)"
+expect "systemd takes the units" "" "$(output systemd-analyze verify kq.service kq-coordinator.service kq-backup.service kq-backup.timer kq-capture.service 2>&1)"
 expect "man finds a command's page" 1 "$(man kq topic-create | grep -c '^ *kq-topic-create - ')"
 
 install -d -o kq /var/lib/kq

@@ -30,7 +30,6 @@ export async function connectTls(
 ): Promise<Connection> {
   const host = address.host || "localhost";
   const { port } = address;
-  const serverName = tls.serverName ?? host;
   const tunnelLimit = {
     ...limit,
     timeoutMs: limit.timeoutMs ?? TUNNEL_TIMEOUT_MS,
@@ -44,6 +43,18 @@ export async function connectTls(
     : await openSocket({ host, port }, limit);
   const timeoutMs = limit.timeoutMs &&
     Math.max(1, limit.timeoutMs - (performance.now() - startMs));
+  const rest = { ...limit, timeoutMs };
+  return (await startTls(plain, { host, port }, tls, rest)).connection;
+}
+
+/** Encrypts an open socket, like `connectTls`. It also returns the server's certificate. */
+export async function startTls(
+  plain: Socket,
+  { host, port }: Address,
+  tls: TlsClient,
+  limit: ConnectLimit,
+): Promise<{ connection: Connection; certificate: Uint8Array | null }> {
+  const serverName = tls.serverName ?? host;
   const socket = process.getBuiltinModule("node:tls").connect({
     host,
     port,
@@ -57,9 +68,11 @@ export async function connectTls(
     ...versionRange(tls.versions),
   });
   let problem: string | null = "the handshake did not complete";
+  let chain: readonly Uint8Array[] = [];
   socket.once("secureConnect", () => {
+    chain = peerChain(socket) ?? [];
     const problemAs = (name: string) =>
-      chainProblem(peerChain(socket) ?? [], tls.authorities, Date.now(), {
+      chainProblem(chain, tls.authorities, Date.now(), {
         role: "server",
         host: tls.checksHost ? name : undefined,
       });
@@ -72,10 +85,10 @@ export async function connectTls(
     socket,
     "secureConnect",
     { host, port },
-    { ...limit, timeoutMs },
+    limit,
     (socket) => new NodeConnection(socket),
   );
-  if (problem === null) return connection;
+  if (problem === null) return { connection, certificate: chain[0] ?? null };
   connection.close();
   throw new HostError(
     "untrusted",

@@ -666,6 +666,8 @@ export const EXEMPT: Readonly<Record<string, RegExp>> = {
     /^(.* (start|server)|console|run|streams run|.*-server-st(art|op).sh|zkServer.sh)(?<!^fault start)$/,
   "has the exit codes of ZooKeeper's client, which zookeeper_scripts_test.ts checks":
     /^(zkCli|zookeeper-shell).sh$/,
+  "needs a database, and commands/capture/ checks its exit codes":
+    /^capture( |$)/,
   "runs only while all brokers are stopped": /^cluster recover$/,
   "works on local files, and is no client":
     /^(version|completion|certs .*|cluster init|config defaults|log (dump|verify)|sql test|streams describe|kraft export|coordinator (backup|restore|verify)|kafka-(storage|dump-log|run-class).sh)$/,

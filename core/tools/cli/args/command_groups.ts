@@ -32,6 +32,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     "log",
     "backup",
     "mirror",
+    "capture",
   ],
   "Process": ["schema", "registry", "queue", "sql", "streams"],
   "Metadata": ["coordinator", "quorum", "kraft", "zk"],

@@ -8,6 +8,7 @@
 // Node's `parseArgs` adds 20 ms to every start, and cliffy is published on JSR only, while
 // kq installs from npm alone.
 
+import { hideUrlSecrets } from "../../../platform/base/url_secrets.ts";
 import { didYouMean } from "../../../platform/config/did_you_mean.ts";
 import type { ArgumentRow, FlagRow, FlagRows, FlagValues } from "./flags.ts";
 import { parseDuration } from "../expressions/time_expression.ts";
@@ -334,5 +335,5 @@ function checkArguments(
 }
 
 function quote(text: string): string {
-  return JSON.stringify(text);
+  return JSON.stringify(hideUrlSecrets(text));
 }
