@@ -170,6 +170,11 @@ export const commands: CommandTable = [
     load: () => import("./registry/start.ts"),
   },
   {
+    name: "rest start",
+    summary: "Serve a REST API that produces and consumes over HTTP",
+    load: () => import("./rest/start.ts"),
+  },
+  {
     name: "sql",
     summary: "Query topics and files with SQL",
     load: () => import("./sql/sql.ts"),

@@ -45,6 +45,12 @@ import {
   registryOverrides,
   servedRegistryFlags,
 } from "../../core/tools/registry/registry_flags.ts";
+import {
+  createRestServer,
+  restOverrides,
+  servedRestFlags,
+} from "../../core/tools/rest/rest_flags.ts";
+import { BrokerRest } from "../../core/broker/features/rest/feature.ts";
 import { type BrokerCoordinator, brokerCoordinator } from "./_coordinator.ts";
 import { serve, serviceManager } from "../../core/tools/servers/run_server.ts";
 import {
@@ -111,6 +117,7 @@ export default command({
     ...brokerConfigFlags,
     ...consoleFlags,
     ...servedRegistryFlags,
+    ...servedRestFlags,
     ...applyFlags,
     ...faultFlags,
     "print-config": {
@@ -151,6 +158,7 @@ export default command({
     const override = [
       ...consoleOverrides(flags),
       ...registryOverrides(flags),
+      ...restOverrides(flags),
       ...faultOverrides(flags),
       ...flags.data === undefined ? [] : [`log.dirs=${flags.data}`],
       ...flags.id === undefined
@@ -370,6 +378,7 @@ async function start(
           const { createUsersAndTopics } = await import("./_container.ts");
           await createUsersAndTopics(context, config, setup, net);
         },
+      createRestServer,
       forConsole: {
         startAnother: context.process.startAnother.bind(context.process),
         page: async () =>
@@ -456,6 +465,9 @@ async function runBroker(
   for (const line of httpLines(broker)) note(line, STATUS);
   for (const url of broker.broker.features.get(BrokerSchemas).urls) {
     note(`schema registry on ${url}`, STATUS);
+  }
+  for (const url of broker.broker.features.get(BrokerRest).urls) {
+    note(`REST server on ${url}`, STATUS);
   }
   if (context.scriptPath || container?.isImage) {
     await printReadyPhrases(

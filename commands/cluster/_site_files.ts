@@ -10,6 +10,7 @@ import {
 } from "../../core/platform/config/broker/machine_brokers.ts";
 import { propertyLines } from "../../core/platform/config/properties.ts";
 import { USUAL_REGISTRY_PORT } from "../../core/platform/config/broker/registry_listeners.ts";
+import { USUAL_REST_PORT } from "../../core/platform/config/broker/rest_listeners.ts";
 import {
   MECHANISM,
   NODE_USERS,
@@ -19,6 +20,7 @@ import type { SiteNode } from "../../core/tools/site/site_folder.ts";
 
 export const USUAL_PORT = 9092;
 export const REGISTRY_LISTENERS = "schema.registry.listeners";
+export const REST_LISTENERS = "rest.listeners";
 export const RACK = "broker.rack";
 export const TIERED_URL = "remote.log.storage.url";
 export const TIERED_CREDENTIALS = "tiered.credentials";
@@ -45,6 +47,10 @@ export function registryPortOf({ port }: SiteNode): number {
   return port === USUAL_PORT ? USUAL_REGISTRY_PORT : port + 3;
 }
 
+export function restPortOf({ port }: SiteNode): number {
+  return port === USUAL_PORT ? USUAL_REST_PORT : port + 4;
+}
+
 function httpsListener({ host }: SiteNode, port: number): string {
   const bound = isLoopback(host) ? host : host.includes(":") ? "::" : "0.0.0.0";
   return `https://${formatAddress({ host: bound, port })}`;
@@ -52,6 +58,10 @@ function httpsListener({ host }: SiteNode, port: number): string {
 
 export function registryListener(node: SiteNode): string {
   return httpsListener(node, registryPortOf(node));
+}
+
+export function restListener(node: SiteNode): string {
+  return httpsListener(node, restPortOf(node));
 }
 
 export interface NewCluster {
@@ -63,6 +73,7 @@ export interface NewCluster {
 /** The optional parts of a site. */
 export interface SiteFeatures {
   readonly hasRegistry: boolean;
+  readonly hasRest: boolean;
   readonly tieredUrl?: string;
   /** The content of the credentials file. */
   readonly tieredCredentials?: Uint8Array;
@@ -176,10 +187,11 @@ function withLines(
 export function withFeatures(
   text: string,
   node: SiteNode,
-  { hasRegistry, tieredUrl, tieredCredentials }: SiteFeatures,
+  { hasRegistry, hasRest, tieredUrl, tieredCredentials }: SiteFeatures,
 ): string {
   return withLines(text, [
     ...hasRegistry ? [`${REGISTRY_LISTENERS}=${registryListener(node)}`] : [],
+    ...hasRest ? [`${REST_LISTENERS}=${restListener(node)}`] : [],
     ...tieredUrl ? propertyLines(new Map([[TIERED_URL, tieredUrl]])) : [],
     ...tieredCredentials
       ? [`remote.log.storage.credentials.file=${HERE}/${TIERED_CREDENTIALS}`]

@@ -24,6 +24,8 @@ import {
   rebuiltProperties,
   REGISTRY_LISTENERS,
   registryListener,
+  REST_LISTENERS,
+  restListener,
   serverProperties,
   type SiteFeatures,
   TIERED_CREDENTIALS,
@@ -193,6 +195,11 @@ export function hasUsualRegistry(site: SiteFolder, node: SiteNode): boolean {
   return site.settings(node).get(REGISTRY_LISTENERS) === registryListener(node);
 }
 
+/** Whether a node has the listener that `--rest` writes. */
+export function hasUsualRest(site: SiteFolder, node: SiteNode): boolean {
+  return site.settings(node).get(REST_LISTENERS) === restListener(node);
+}
+
 /** Copies the added files that the model's settings name. @returns Those settings, with the node's addresses. */
 async function inherit(
   { host, note }: CommandContext,
@@ -233,5 +240,6 @@ async function inherit(
   }
   return withFeatures(joiningProperties(text, node, data, hasHostRack), node, {
     hasRegistry: hasUsualRegistry(source, model),
+    hasRest: hasUsualRest(source, model),
   });
 }

@@ -31,10 +31,16 @@ import {
   brokersOf,
   portsOf,
   registryPortOf,
+  restPortOf,
   TIERED_URL,
   USUAL_PORT,
 } from "./_site_files.ts";
-import { addNodes, hasUsualRegistry, writeSite } from "./_write_site.ts";
+import {
+  addNodes,
+  hasUsualRegistry,
+  hasUsualRest,
+  writeSite,
+} from "./_write_site.ts";
 import {
   isAbsolutePath,
   normalPath,
@@ -49,6 +55,7 @@ const NEW_CLUSTER_FLAGS = [
   "ca-from",
   "from",
   "registry",
+  "rest",
   "tiered-storage",
   "tiered-credentials",
 ] as const;
@@ -99,6 +106,10 @@ export default command({
     registry: {
       kind: "switch",
       doc: "Serve the schema registry over HTTPS, on port 8081 or else PORT+3",
+    },
+    rest: {
+      kind: "switch",
+      doc: "Produce and consume over HTTPS, on port 8082 or else PORT+4",
     },
     "tiered-storage": {
       kind: "text",
@@ -204,8 +215,12 @@ export default command({
     checkPlacement(
       [...existing, ...nodes],
       flags.data,
-      flags.registry ||
-        source !== undefined && hasUsualRegistry(source, models[0]),
+      {
+        hasRegistry: flags.registry ||
+          source !== undefined && hasUsualRegistry(source, models[0]),
+        hasRest: flags.rest ||
+          source !== undefined && hasUsualRest(source, models[0]),
+      },
     );
     const {
       "tiered-storage": tieredUrl,
@@ -235,6 +250,7 @@ export default command({
         authority,
         former,
         hasRegistry: flags.registry,
+        hasRest: flags.rest,
         tieredUrl,
         tieredCredentials: credentialsFile
           ? await readFileOrPipe(context, credentialsFile)
@@ -337,7 +353,7 @@ function checkFurtherBrokers(node: SiteNode): void {
 function checkPlacement(
   nodes: readonly SiteNode[],
   data: string | undefined,
-  hasRegistry: boolean,
+  { hasRegistry, hasRest }: { hasRegistry: boolean; hasRest: boolean },
 ): void {
   const isLocal = nodes.some(({ host }) => isLoopback(host));
   if (isLocal && !nodes.every(({ host }) => isLoopback(host))) {
@@ -366,6 +382,7 @@ function checkPlacement(
     const ports = [
       ...portsOf(node),
       ...hasRegistry ? [registryPortOf(node)] : [],
+      ...hasRest ? [restPortOf(node)] : [],
       ...brokersOf(node).slice(1).map(({ port }) => port),
     ];
     for (
@@ -377,7 +394,9 @@ function checkPlacement(
         throw new UsageError(
           `two nodes would use ${place}: give each its own ${
             isLocal
-              ? `${hasRegistry ? "four" : "three"} ports${furtherPorts}`
+              ? `${
+                hasRest ? "five" : hasRegistry ? "four" : "three"
+              } ports${furtherPorts}`
               : "machine"
           }`,
         );

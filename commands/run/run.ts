@@ -53,6 +53,10 @@ export default command({
       kind: "switch",
       doc: "Serve a schema registry, at SCHEMA_REGISTRY_URL",
     },
+    rest: {
+      kind: "switch",
+      doc: "Produce and consume over HTTP, at KAFKA_REST_URL",
+    },
     ...applyFlags,
     ...faultFlags,
   },
@@ -65,7 +69,7 @@ export default command({
   handlesSignals: true,
   run: async (context, { flags, args }) => {
     const { process } = context;
-    const { brokers, topic: topics, sasl, tls, registry, apply, faults } =
+    const { brokers, topic: topics, sasl, tls, registry, rest, apply, faults } =
       flags;
     const settings = Object.fromEntries(
       parsePairs("--override", flags.override),
@@ -97,6 +101,7 @@ export default command({
             sasl,
             tls,
             registry,
+            rest,
             apply,
             faults,
           },

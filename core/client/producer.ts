@@ -139,6 +139,11 @@ export function bulkAccessOf(producer: Producer): BulkAccess {
   return Producer.bulkAccess(producer);
 }
 
+/** On the monotonic clock. The package does not export this either. */
+export function throttledUntilMs(producer: Producer): number {
+  return Producer.throttledUntilMs(producer);
+}
+
 /** Sends records. It copies their bytes, so a buffer may be reused after each call. */
 export class Producer {
   readonly cluster: Cluster;
@@ -190,6 +195,10 @@ export class Producer {
         new Promise((resolve) => producer.#onNextProgress = resolve),
       confirm: () => producer.#sender.unconfirmed.confirm(),
     };
+  }
+
+  static throttledUntilMs(producer: Producer): number {
+    return producer.#sender.throttledUntilMs;
   }
 
   constructor(cluster: Cluster, settings: ProducerSettings) {

@@ -5,6 +5,7 @@ import { COMMAND_PERMISSIONS } from "../permissions/command_permissions.ts";
 import {
   BROKER_ROUTE_ROWS,
   REGISTRY_ROWS,
+  REST_ROUTE_ROWS,
   SQL_ROUTE_ROWS,
   STATEMENT_ROWS,
 } from "../permissions/http_rows.ts";
@@ -82,6 +83,8 @@ ${tableOf("API", CONTROLLER_ROWS)}
 On a broker's HTTPS listener, \`/livez\` and \`/readyz\` are open.
 
 ${tableOf("broker", BROKER_ROUTE_ROWS)}
+
+${tableOf("REST server", REST_ROUTE_ROWS)}
 
 ${tableOf("SQL server", SQL_ROUTE_ROWS)}
 

@@ -51,7 +51,7 @@ const GROUPS: readonly Group[] = [
     description: "the server: request handlers, features, start and stop",
     folders:
       "network quota_rates common auth metadata_copy config append workers deleted_topics transactions share_partitions api progress quotas fetch monitor dispatch handlers " +
-      "features/trash features/mirror_topics features/tiered features/replica_checks features/erasure features/losses features/self_repair features/console features/validation features/faults features/backup_claims features/events features/group_progress features/audit features lifecycle kraft adoption",
+      "features/trash features/mirror_topics features/tiered features/replica_checks features/erasure features/losses features/self_repair features/console features/validation features/rest features/faults features/backup_claims features/events features/group_progress features/audit features lifecycle kraft adoption",
   },
   {
     name: "tools",
@@ -59,7 +59,7 @@ const GROUPS: readonly Group[] = [
       "the commands' logic, with a folder for each subject, such as offsets, configs, groups and health",
     folders:
       "images cli connection change access inventory topics groups offsets transactions records queues brokers events health transfer mirror capture reassignment nodes configs " +
-      "doctor bundle top perf sql_shell registry sinks loader export apply backup copy load erasure site servers zookeeper console_runner test_cluster",
+      "doctor bundle top perf sql_shell registry sinks loader export apply backup copy load erasure site servers rest zookeeper console_runner test_cluster",
   },
   {
     name: "testing",

@@ -42,7 +42,9 @@ Deno.test("every file that listens has a row in the table of ports", () => {
 });
 
 Deno.test("every port is checked, and security.strict rejects an open one", () => {
-  const checks = files.map(read).filter((text) => text.includes("checkPort("))
+  const checks = files.map(read).filter((text) =>
+    /\b(checkPort|checkedListeners)\(/.test(text)
+  )
     .join();
   for (const [name, { checkedIn }] of rows) {
     if (checkedIn !== undefined) {

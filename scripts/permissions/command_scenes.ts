@@ -332,6 +332,7 @@ export const COMMAND_SCENES: Readonly<Record<string, Attempt>> = {
   "registry start": server(() => "registry start", "/subjects/s/versions", {
     schema: '"int"',
   }),
+  "rest start": server(() => "rest start", "/topics/a-t", {}),
   "sql server": server(
     (directory) =>
       `sql server --service-id s --state-dir ${directory}/state --set auto.offset.reset=earliest --set commit.interval.ms=10`,

@@ -209,3 +209,32 @@ export const BROKER_ROUTE_ROWS: Readonly<Record<string, BrokerRouteRow>> = {
     note: "as for all of `/jolokia`",
   },
 };
+
+interface RestRouteRow extends Permissions {
+  /** Replaces the route's path in the test. */
+  readonly example?: string;
+}
+
+const DESCRIBE_TOPIC = { needs: "Describe Topic" };
+
+/** The routes of the REST server. */
+export const REST_ROUTE_ROWS: Readonly<Record<string, RestRouteRow>> = {
+  "GET /": { needs: "" },
+  "GET /brokers": { needs: "" },
+  "GET /topics": { needs: "", note: "lists what the user may describe" },
+  "POST /topics/TOPIC": { needs: "Write Topic" },
+  "POST /topics/TOPIC/partitions/N": { needs: "Write Topic" },
+  "GET /topics/TOPIC/records": {
+    needs: "Read Topic, Describe Group",
+    note: "the group only with `group`",
+    example: "/topics/TOPIC/records?group=GROUP&timeout=0",
+  },
+  "POST /topics/TOPIC/commit": {
+    needs: "Read Topic, Read Group",
+    example: "/topics/TOPIC/commit?group=GROUP&offsets=0:0",
+  },
+  "GET /topics/TOPIC": { needs: "Describe Topic, DescribeConfigs Topic" },
+  "GET /topics/TOPIC/partitions": DESCRIBE_TOPIC,
+  "GET /topics/TOPIC/partitions/N": DESCRIBE_TOPIC,
+  "GET /topics/TOPIC/partitions/N/offsets": DESCRIBE_TOPIC,
+};

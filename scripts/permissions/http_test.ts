@@ -8,7 +8,10 @@ import {
   inputOf,
   type SqlCluster,
 } from "../../core/processing/sql/cluster/cluster.ts";
-import type { Logins } from "../../core/processing/sql/server/authentication.ts";
+import type {
+  Logins,
+  UserCluster,
+} from "../../core/processing/sql/server/authentication.ts";
 import { Engine } from "../../core/processing/sql/server/engine.ts";
 import { ROUTES, Routes } from "../../core/processing/sql/server/routes.ts";
 import { REGISTRY_ROUTES } from "../../core/processing/sql/server/registry_routes.ts";
@@ -68,7 +71,8 @@ async function prepare(
   );
   let user: SqlCluster = cluster;
   const logins: Pick<Logins, "as"> = {
-    as: (_, use) => use(user, "alice", new AbortController().signal),
+    as: (_, use) =>
+      use(user as UserCluster, "alice", new AbortController().signal),
   };
   const routes = new Routes(engine, {
     version: "1",

@@ -3,6 +3,7 @@
 import type { Logger } from "../../platform/logging/logger.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { BrokerListener } from "../../platform/config/broker/listeners.ts";
+import type { MemoryBudgets } from "../../platform/config/broker/memory_budgets.ts";
 import type { BrokerLogger } from "../../platform/config/log_levels.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Host } from "../../platform/host/host.ts";
@@ -50,6 +51,7 @@ export interface RunningFeature {
 export interface FeatureSetup {
   readonly host: Host;
   readonly config: BrokerConfig;
+  readonly budgets: MemoryBudgets;
   readonly logger: Logger;
   openTls(listener: BrokerListener): Promise<(() => TlsServer) | null>;
   /** Registers what to close when the broker stops, or fails to start. */

@@ -16,7 +16,10 @@ import type { Logger } from "../../platform/logging/logger.ts";
 import { HOUR_MS } from "../../platform/base/units.ts";
 import { Secret } from "../../platform/config/secret.ts";
 import { type ClientHost, sleep } from "../../platform/host/host.ts";
-import { basicCredentials } from "../../platform/http/basic_credentials.ts";
+import {
+  basicCredentials,
+  bearerToken,
+} from "../../platform/http/basic_credentials.ts";
 import { HttpStatusError } from "../../platform/http/http_reply.ts";
 import type { HttpRequest } from "../../platform/http/http_request.ts";
 import {
@@ -256,7 +259,7 @@ function isSession(line: string): boolean {
 
 /** A token names no `user`. */
 function claimsOf(line: string): { user: string | null; secret: Secret }[] {
-  const token = /^bearer +([\w.~+/=-]+)$/i.exec(line)?.[1];
+  const token = bearerToken(line);
   if (token !== undefined) return [{ user: null, secret: new Secret(token) }];
   return basicCredentials(line).map(({ user, password }) => ({
     user,

@@ -10,6 +10,7 @@ import {
 import { faultsFeature, type FaultsOptions } from "./faults/feature.ts";
 import { mirrorTopicsFeature } from "./mirror_topics/feature.ts";
 import { replicaChecksFeature } from "./replica_checks/feature.ts";
+import { restFeature, type RestFeatureOptions } from "./rest/feature.ts";
 import { selfRepairFeature } from "./self_repair/feature.ts";
 import { tieredFeature, type TieredOptions } from "./tiered/feature.ts";
 import { trashFeature } from "./trash/feature.ts";
@@ -22,7 +23,11 @@ import { eventsFeature } from "./events/feature.ts";
 import { groupProgressFeature } from "./group_progress/feature.ts";
 
 export interface FeatureOptions
-  extends ConsoleFeatureOptions, FaultsOptions, TieredOptions {}
+  extends
+    ConsoleFeatureOptions,
+    FaultsOptions,
+    RestFeatureOptions,
+    TieredOptions {}
 
 /** They start in this order, which is also the order of their append checks. */
 export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
@@ -39,6 +44,7 @@ export function builtInFeatures(options: FeatureOptions = {}): BrokerFeature[] {
     eventsFeature,
     groupProgressFeature,
     consoleFeature(options),
+    restFeature(options),
     faultsFeature(options),
     // Last, so that it sees what an injected fault has made of a request.
     auditFeature,

@@ -13,6 +13,7 @@ import {
   isDedicatedController,
 } from "../../platform/config/broker/listeners.ts";
 import { registryListeners } from "../../platform/config/broker/registry_listeners.ts";
+import { restListeners } from "../../platform/config/broker/rest_listeners.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
 import type { SaslSettings } from "../../platform/security/sasl/unsecured_listeners.ts";
@@ -59,6 +60,7 @@ export async function checkSettings(
   });
   linkSecurity({ ...node, listeners, tls });
   registryListeners(config, logger);
+  restListeners(config, logger);
   if (config["jmx.port"] !== null) {
     const { checkJmxSettings } = await import(
       "../../platform/monitor/jmx/jmx_server.ts"
@@ -76,6 +78,8 @@ export function tlsListeners(
     HTTP: httpListeners(config).some(({ kind }) => kind === "https"),
     REGISTRY: isBroker &&
       registryListeners(config, logger).some(({ kind }) => kind === "https"),
+    REST: isBroker &&
+      restListeners(config, logger).some(({ kind }) => kind === "https"),
     JMX: isBroker && config["jmx.ssl"],
   };
   return [

@@ -113,6 +113,7 @@ async function openFeatures(instance: BrokerInstance): Promise<FeatureSet> {
     config,
     logger,
     openTls: open,
+    budgets: instance.configuration.budgets,
     onClose: (close) => instance.onClose(close),
   });
 }

@@ -155,6 +155,15 @@ export class Sender {
     return this.#lane(nodeId).activity;
   }
 
+  /** When the last broker that throttles this producer accepts requests again. */
+  get throttledUntilMs(): number {
+    let untilMs = -Infinity;
+    for (const { activity } of this.#lanes.values()) {
+      untilMs = Math.max(untilMs, activity.throttledUntilMs);
+    }
+    return untilMs;
+  }
+
   #nowMs(): number {
     return this.#parts.cluster.host.clock.monotonicMs();
   }

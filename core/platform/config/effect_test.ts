@@ -30,6 +30,7 @@ const READERS = [
   "core/platform/config/broker/listeners.ts",
   "core/platform/config/broker/memory_budgets.ts",
   "core/platform/config/broker/registry_listeners.ts",
+  "core/platform/config/broker/rest_listeners.ts",
   "core/platform/config/broker/broker_checks.ts",
   "core/platform/config/broker/open_listeners.ts",
   "core/platform/config/group/group_config.ts",

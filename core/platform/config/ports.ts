@@ -81,6 +81,15 @@ export const PORTS = {
     fix:
       "add a SASL listener, and use https://HOST:PORT in schema.registry.listeners",
   },
+  "REST server": {
+    openedIn: ["core/tools/rest/rest_server.ts"],
+    fix:
+      "listen on 127.0.0.1, or connect to the cluster with SASL and serve HTTPS with --keystore",
+  },
+  "broker's REST server": {
+    openedIn: ["core/broker/features/rest/feature.ts"],
+    fix: "add a SASL listener, and use https://HOST:PORT in rest.listeners",
+  },
   "SQL server": {
     openedIn: ["commands/sql/server.ts"],
     fix:

@@ -71,6 +71,8 @@ const NOT_SHOWN_THERE = [
   "confluent.schema.registry.url",
   "confluent.value.schema.validation",
   "confluent.value.subject.name.strategy",
+  "rest.allowed.origins",
+  "rest.listeners",
   "schema.registry.listeners",
   "schema.registry.writers",
   "audit.topic.enable",

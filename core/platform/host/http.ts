@@ -16,12 +16,21 @@ export interface HttpExchange {
   /** A header by its lower-case name. */
   header(name: string): string | null;
   readonly body: AsyncIterable<Uint8Array>;
+  /**
+   * A cheaper alternative to `body`, for a handler that takes each chunk at once. Missing for a WebSocket.
+   *
+   * @returns False if the client has disconnected before the end. It fails if `take` throws.
+   */
+  receive?(take: (chunk: Uint8Array) => void): Promise<boolean>;
+  /** Ends the request and its response abruptly. Missing for a WebSocket. */
+  disconnect?(): void;
   /** Aborted if the client disconnects before the end of the response. */
   readonly gone: AbortSignal;
   begin(status: number, headers: Readonly<Record<string, string>>): void;
   /** Resolves when more may be written. */
   write(text: string): Promise<void>;
-  end(): void;
+  /** @param text The last piece of the response. */
+  end(text?: string): void;
 }
 
 export interface HttpServer {

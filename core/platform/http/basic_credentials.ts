@@ -1,6 +1,6 @@
-// Reads the user name and password of an `Authorization: Basic` header.
+// Reads the user name and password of an `Authorization: Basic` header, or the token of `Bearer`.
 //
-// Source: RFC 7617.
+// Source: RFC 7617, RFC 6750.
 
 import { decodeBase64, decodeUtf8 } from "../base/bytes.ts";
 
@@ -29,4 +29,9 @@ export function basicCredentials(header: string): BasicCredentials[] {
   if (name === undefined) return [];
   return [...new Set([name, name.replaceAll(/%3A/gi, ":")])]
     .map((user) => ({ user, password }));
+}
+
+/** `undefined` if the header has no bearer token. */
+export function bearerToken(header: string): string | undefined {
+  return /^bearer +([\w.~+/=-]+)$/i.exec(header)?.[1];
 }

@@ -50,6 +50,10 @@ export interface CodecOptions {
   readonly otherVersions?: OtherVersions;
   /** Avro: whether floats and doubles beyond 2^53 have an exponent, to distinguish them from longs. */
   readonly usesExponent?: boolean;
+  /** Avro's encoder: whether values are in Avro's own JSON encoding, where bytes are Latin-1 and unions have labels. */
+  readonly isAvroJson?: boolean;
+  /** JSON Schema's encoder: set for values of untrusted users, which are then checked as by `validator`. */
+  readonly compilePattern?: ValidatorOptions["compilePattern"];
   /** In the `sql` style: the type that decoded values are read as. */
   readonly column?: Column;
 }

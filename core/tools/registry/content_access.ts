@@ -1,8 +1,12 @@
 // What `TopicContents` shares with its lookups, its encoders and its callers.
 
-import type { SchemaKind } from "../../processing/schemas/schema.ts";
+import type { Registry } from "../../processing/schemas/registry/registry.ts";
+import type {
+  SchemaKind,
+  ValidatorOptions,
+} from "../../processing/schemas/schema.ts";
 import type { RegisteredSchema } from "../../processing/schemas/store.ts";
-import type { CommandContext } from "../cli/command.ts";
+import type { CommandContext, WaitContext } from "../cli/command.ts";
 import type {
   ContentType,
   PlainType,
@@ -33,6 +37,14 @@ export interface SchemaAccess {
   readonly context: CommandContext;
   readonly config: ReadonlyMap<string, string>;
   readonly patience: RegistryPatience;
+}
+
+/** As `SchemaAccess`, for a server that keeps its registry open, and encodes the values of untrusted users. */
+export interface ServerSchemaAccess {
+  readonly context: WaitContext;
+  readonly patience: RegistryPatience;
+  withRegistry<T>(use: (registry: Registry) => Promise<T>): Promise<T>;
+  readonly compilePattern: ValidatorOptions["compilePattern"];
 }
 
 /** How long the command waits for a registry that is unavailable. */

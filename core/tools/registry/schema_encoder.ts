@@ -5,6 +5,7 @@ import { newBytes } from "../../platform/base/new_bytes.ts";
 import { parseExactJson } from "../../processing/schemas/exact_json.ts";
 import { framed } from "../../processing/schemas/framing.ts";
 import { parseSchema } from "../../processing/schemas/parse_schema.ts";
+import type { CodecOptions } from "../../processing/schemas/schema.ts";
 import type { RegisteredSchema } from "../../processing/schemas/store.ts";
 import { rejectSchemaFile } from "./schema_lookups.ts";
 import type { ContentEncoder } from "./content_access.ts";
@@ -15,7 +16,7 @@ import type { ContentEncoder } from "./content_access.ts";
  */
 export function schemaEncoder(
   schema: RegisteredSchema,
-  messageName: string | undefined,
+  options: Pick<CodecOptions, "messageName" | "compilePattern">,
   path: string | undefined,
   register: () => Promise<number>,
 ): ContentEncoder {
@@ -26,10 +27,12 @@ export function schemaEncoder(
   } catch (error) {
     rejectSchemaFile(path, error);
   }
-  const payloadOf = parseSchema(schema).encoder({
+  const payloadOf = parseSchema(schema, {
+    isBounded: options.compilePattern !== undefined,
+  }).encoder({
     style: "plain",
     isFramed: true,
-    messageName,
+    ...options,
   });
   const encodeValue = (value: unknown) =>
     framed(id, payloadOf(value), newBytes);

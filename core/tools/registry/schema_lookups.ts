@@ -27,6 +27,7 @@ import {
   type ContentFlags,
   decodeFailure,
   type SchemaAccess,
+  type ServerSchemaAccess,
 } from "./content_access.ts";
 
 interface Codec {
@@ -65,16 +66,16 @@ export class SchemaLookups {
 
   private constructor(
     private readonly flags: ContentFlags,
-    private readonly access: SchemaAccess,
+    private readonly access: SchemaAccess | ServerSchemaAccess,
     private readonly file: RegisteredSchema | null,
   ) {}
 
   static async open(
     flags: ContentFlags,
-    access: SchemaAccess,
+    access: SchemaAccess | ServerSchemaAccess,
   ): Promise<SchemaLookups> {
     const { schema: path } = flags;
-    const file = path === undefined ? null : {
+    const file = path === undefined || !("config" in access) ? null : {
       id: flags["schema-id"] ?? NO_ID,
       kind: flags["schema-type"] ?? kindOfFile(path, "--schema-type"),
       text: await readText(access.context, path),
@@ -219,6 +220,7 @@ export class SchemaLookups {
     use: (registry: Registry) => Promise<T>,
     busyLimitMs?: number,
   ): Promise<T> {
+    if ("withRegistry" in this.access) return this.access.withRegistry(use);
     const { context, config } = this.access;
     const { "schema-registry": url, timeout } = this.flags;
     const flags = { "schema-registry": url, timeout };

@@ -22,6 +22,7 @@ import {
   type ContentEncoder,
   type ContentFlags,
   type SchemaAccess,
+  type ServerSchemaAccess,
 } from "./content_access.ts";
 import type { SchemaLookups } from "./schema_lookups.ts";
 
@@ -31,16 +32,18 @@ export class TopicContents {
   /** The types that flags declare. */
   readonly declared: Readonly<Record<Side, ContentType | undefined>>;
   readonly #flags: ContentFlags;
-  readonly #access: SchemaAccess;
+  readonly #access: SchemaAccess | ServerSchemaAccess;
   /** The schema libraries are loaded at the first record that needs them. */
   #lookups: SchemaLookups | null = null;
   #offsetsTopic: typeof import("../groups/offsets_topic_json.ts") | null = null;
 
   /** @throws {UsageError} If the flags contradict each other. */
-  constructor(flags: ContentFlags, access: SchemaAccess) {
+  constructor(flags: ContentFlags, access: SchemaAccess | ServerSchemaAccess) {
     this.declared = declaredTypes(flags);
     this.#flags = flags;
-    this.#access = { ...access, config: new Map(access.config) };
+    this.#access = "config" in access
+      ? { ...access, config: new Map(access.config) }
+      : access;
   }
 
   /** Reads the file of `--schema` now, so that an error in it comes before the first record. */
@@ -70,7 +73,12 @@ export class TopicContents {
       const { schemaEncoder } = await import("./schema_encoder.ts");
       return schemaEncoder(
         content.schema,
-        side === "value" ? this.#flags.message : undefined,
+        {
+          messageName: side === "value" ? this.#flags.message : undefined,
+          compilePattern: "config" in this.#access
+            ? undefined
+            : this.#access.compilePattern,
+        },
         this.#flags.schema,
         () => this.#lookups!.register(topic, side, content.schema),
       );

@@ -1,4 +1,4 @@
-// What the SQL server and the schema registry share: their address, TLS and authentication.
+// What the SQL server, the schema registry and the REST server share: their address, TLS and authentication.
 
 import type { CommandContext } from "../cli/command.ts";
 import { UsageError } from "../cli/usage_error.ts";
@@ -53,22 +53,23 @@ function unsharedCredentials(
     : null;
 }
 
+interface LoginFlags {
+  readonly anonymous: boolean;
+  readonly "user-mechanism"?: string;
+}
+
 /**
- * How the server's clients log in; `null` if they need not.
+ * The SASL mechanism with which the server's clients log in; `null` if they need not.
  *
  * @param registries The schema registry that the server uses for its clients, if any.
  * @throws {UsageError} If clients would get the server's credentials without a login or `--anonymous`.
  */
-export function loginsOf(
-  context: CommandContext,
+export function userMechanismOf(
   config: ReadonlyMap<string, string>,
-  { anonymous, timeout, "user-mechanism": userMechanism }: {
-    readonly anonymous: boolean;
-    readonly timeout: number | undefined;
-    readonly "user-mechanism"?: string;
-  },
-  registries: readonly URL[] | null = null,
-): Logins | null {
+  { anonymous, "user-mechanism": userMechanism }: LoginFlags,
+  registries: readonly URL[] | null,
+  takesTokens = false,
+): string | null {
   if (anonymous || !protocolOf(config).startsWith("SASL_")) {
     const credentials = anonymous
       ? null
@@ -86,12 +87,25 @@ export function loginsOf(
   }
   const mechanism = (userMechanism ?? config.get("sasl.mechanisms") ??
     config.get("sasl.mechanism") ?? "GSSAPI").trim().toUpperCase();
+  if (takesTokens && mechanism === "OAUTHBEARER") return mechanism;
   if (/GSSAPI|OAUTH|AWS_MSK_IAM/.test(mechanism)) {
     throw new UsageError(
       `clients authenticate with a user name and password, which ${mechanism} ` +
         "does not support: use SCRAM, PLAIN or --anonymous",
     );
   }
+  return mechanism;
+}
+
+/** How the server's clients log in. See `userMechanismOf`. */
+export function loginsOf(
+  context: CommandContext,
+  config: ReadonlyMap<string, string>,
+  flags: LoginFlags & { readonly timeout: number | undefined },
+  registries: readonly URL[] | null = null,
+): Logins | null {
+  const mechanism = userMechanismOf(config, flags, registries);
+  if (mechanism === null) return null;
   // The server's sasl.username and sasl.password would win over a user's JAAS config.
   const shared = [...config].filter(([key]) => !key.startsWith("sasl."));
   return new Logins(
@@ -102,7 +116,7 @@ export function loginsOf(
           "sasl.jaas.config",
           passwordJaasLine(mechanism, user, new Secret(password)),
         ]]),
-        timeout,
+        flags.timeout,
         user,
       ),
     context.host.clock,

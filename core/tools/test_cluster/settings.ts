@@ -8,9 +8,10 @@ import type { Host } from "../../platform/host/host.ts";
 import { LOOPBACK } from "./ports.ts";
 import type { BrokerOptions, ClusterInfo } from "./types.ts";
 
-const OPTIONS = "brokers topics settings apply sasl tls registry faults".split(
-  " ",
-);
+const OPTIONS = "brokers topics settings apply sasl tls registry rest faults"
+  .split(
+    " ",
+  );
 const BROKERS_MAX = 9;
 const MANAGED_SETTINGS =
   /^(broker\.id|node\.id|log\.dirs?|zookeeper\.connect|(advertised\.)?listeners|fault\.injection\.enable)$/;
@@ -32,7 +33,7 @@ export function checkOptions(options: BrokerOptions): void {
     );
   }
   if (!Array.isArray(topics)) throw new UsageError("topics: expected a list");
-  for (const name of ["sasl", "tls", "registry", "faults"] as const) {
+  for (const name of ["sasl", "tls", "registry", "rest", "faults"] as const) {
     if (typeof (options[name] ?? false) === "boolean") continue;
     throw new UsageError(`${name}: expected true or false`);
   }

@@ -1,5 +1,6 @@
 // A throwaway cluster in one process: brokers that share an embedded coordinator.
 
+import { createRestServer } from "../rest/rest_flags.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import type { RunningBroker } from "../../broker/lifecycle/broker_options.ts";
 import { startBroker } from "../../broker/lifecycle/server.ts";
@@ -107,11 +108,23 @@ export class TestCluster {
       );
       await this.#converge();
     }
-    if (!options.registry) return info;
-    const { startRegistry } = await import("./registry.ts");
-    const registryUrl = await startRegistry(this.context, info.clientConfig);
-    const env = { ...info.env, SCHEMA_REGISTRY_URL: registryUrl };
-    return { ...info, registryUrl, env };
+    const registryUrl = options.registry &&
+      await (await import("./registry.ts")).startRegistry(
+        this.context,
+        info.clientConfig,
+      );
+    const restUrl = options.rest &&
+      await (await import("./rest.ts")).startRest(this.context, info);
+    return {
+      ...info,
+      ...registryUrl && { registryUrl },
+      ...restUrl && { restUrl },
+      env: {
+        ...info.env,
+        ...registryUrl && { SCHEMA_REGISTRY_URL: registryUrl },
+        ...restUrl && { KAFKA_REST_URL: restUrl },
+      },
+    };
   }
 
   /** Runs `use` with a client of the brokers that are neither stopped nor paused. */
@@ -221,6 +234,7 @@ export class TestCluster {
       connectZnodes: () => this.#coordinator.connect(),
       logger: (line) => log(`broker ${node.id}: ${line}`),
       wrapApis: this.injector?.wrap,
+      createRestServer,
     });
     node.running = running;
     running.failed.then(() => {

@@ -26,6 +26,8 @@ export interface BrokerOptions {
   readonly tls?: boolean;
   /** Also serves a schema registry, over HTTP and without authentication. */
   readonly registry?: boolean;
+  /** Also produces and consumes over HTTP. With `sasl`, requests need HTTP Basic authentication. */
+  readonly rest?: boolean;
   /** Enables fault injection. */
   readonly faults?: boolean;
 }
@@ -50,6 +52,8 @@ export interface ClusterInfo {
   readonly tls?: { readonly ca: string; readonly caFile: string };
   /** The URL of the schema registry, if `registry` is set. */
   readonly registryUrl?: string;
+  /** The URL of the REST server, if `rest` is set. */
+  readonly restUrl?: string;
   /** The temporary directory, which is deleted when the cluster stops. */
   readonly directory: string;
 }

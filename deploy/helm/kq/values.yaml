@@ -73,10 +73,14 @@ externalAccess:
     # Cluster if empty. Local keeps the clients' addresses.
     externalTrafficPolicy: ""
 
+rest:
+  # Whether clients may produce and consume over HTTP, on port 8082 of the bootstrap Service, with the TLS and SCRAM of the other listeners.
+  enabled: false
+
 networkPolicy:
   # Closes the controller and inter-broker ports to all but the cluster's own pods.
   enabled: false
-  # If false, only pods of this namespace with the label NAME-client=true reach the client port.
+  # If false, only pods of this namespace with the label NAME-client=true reach the client and REST ports.
   allowExternal: true
   # More rules, in the form of a NetworkPolicy's `ingress`.
   extraIngress: []

@@ -335,6 +335,12 @@ export const clients: readonly Check[] = [
     needs: ["Java and Maven"],
   },
   {
+    name:
+      "curl, Alertmanager and EventSource at the REST server, through kills",
+    short: [`${RUN} scripts/conformance/rest.ts`, 15],
+    long: [`${RUN} scripts/conformance/rest.ts 10`, 40],
+  },
+  {
     name: "ksqlDB's clients",
     short: [`${RUN} scripts/conformance/sql_clients/main.ts`, 20],
   },

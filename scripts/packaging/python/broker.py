@@ -32,6 +32,7 @@ class Broker:
     env: dict[str, str]
     """The variables that `kq run` sets."""
     registry_url: str | None
+    rest_url: str | None
     log: collections.deque[str]
     """The most recent log lines."""
     faults: Faults
@@ -67,6 +68,7 @@ class Broker:
         self.bootstrap_servers = info["bootstrapServers"]
         self.env = info["env"]
         self.registry_url = info.get("registryUrl")
+        self.rest_url = info.get("restUrl")
         self.config = {
             name.removeprefix("KAFKA_").lower().replace("_", "."): value
             for name, value in self.env.items()
@@ -129,6 +131,6 @@ def _reject_fault(kind: str, **fields: Any) -> None:
 def start_broker(**options: Any) -> Broker:
     """Starts a cluster on free loopback ports, with its data in a temporary directory.
 
-    The options are `brokers`, `topics`, `settings`, `apply`, `sasl`, `tls`, `registry` and `faults`.
+    The options are `brokers`, `topics`, `settings`, `apply`, `sasl`, `tls`, `registry`, `rest` and `faults`.
     """
     return Broker(options)

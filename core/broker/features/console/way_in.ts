@@ -55,7 +55,7 @@ export function jobOf(call: Call, way: WayIn, user: HttpUser | null): Job {
     `bootstrap.servers=${way.address}`,
     `client.id=${CONSOLE_CLIENT_ID}`,
     `security.protocol=${way.securityProtocol}`,
-    ...trustKeys(way),
+    ...trustSettings(way).map(([key, value]) => `${key}=${value}`),
     ...user === null ? [] : loginKeys(user),
   ];
   return {
@@ -106,12 +106,15 @@ export function shellFlags({ address, securityProtocol }: WayIn): CallFlags {
   };
 }
 
-function trustKeys({ securityProtocol, config }: WayIn): string[] {
+/** The client settings with which a listener's certificate is trusted. */
+export function trustSettings(
+  { securityProtocol, config }: WayIn,
+): [key: string, value: string][] {
   if (!securityProtocol.endsWith("SSL")) return [];
-  return TRUST_KEYS.flatMap((key) => {
+  return TRUST_KEYS.flatMap((key): [string, string][] => {
     const value = config[key];
     if (value === null) return [];
-    return [`${key}=${value instanceof Secret ? value.reveal() : value}`];
+    return [[key, value instanceof Secret ? value.reveal() : value]];
   });
 }
 

@@ -90,6 +90,11 @@ export class BrokerRegistry {
     this.#users = httpUsersOf(served);
   }
 
+  /** The registry of `confluent.schema.registry.url`, if that is set. */
+  get external(): Registry | null {
+    return this.#currentCache().external;
+  }
+
   /** @returns The error to reject the records with, or `null` if they are valid. */
   async validate(records: RecordsToReview): Promise<unknown> {
     const { origin, validator } = this.#currentCache();

@@ -199,7 +199,7 @@ export function rejectionOf(error: unknown): unknown {
 }
 
 /** JavaScript's own engine backtracks, so one record could block the broker for hours. */
-function compilePattern(text: string): LinearPattern {
+export function compilePattern(text: string): LinearPattern {
   // RE2 spells JavaScript's \u0041 as \x{0041}.
   const re2 = text.replace(
     /\\(?:u([\da-fA-F]{4})|.)/g,

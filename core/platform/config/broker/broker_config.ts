@@ -252,6 +252,19 @@ export const brokerRowsUsed = {
     doc:
       "How many brokers `kq broker start` runs from this configuration, to use more cores. Each further one adds 10000 to the id and 100 to the ports, and has a folder in each of `log.dirs`. Quotas, throttles and connection limits are divided among them. Specific to kq.",
   },
+  "rest.allowed.origins": {
+    type: "list",
+    default: [],
+    doc: "The origins of the web pages that may use the REST server, such as " +
+      "https://app.example.com. Specific to kq.",
+  },
+  "rest.listeners": {
+    type: "string",
+    default: "",
+    doc:
+      "Addresses for producing and consuming over HTTP, as comma-separated " +
+      "HOST:PORT or https://HOST:PORT. Specific to kq.",
+  },
   "schema.registry.listeners": {
     type: "string",
     default: "",

@@ -4,6 +4,8 @@
 
 import type { BrokerConfig } from "./broker_config.ts";
 import { ConfigError } from "../config_error.ts";
+import type { Logger } from "../../logging/logger.ts";
+import { checkPort, type PortName } from "../ports.ts";
 import { brokerListeners, isDedicatedController } from "./listeners.ts";
 
 const KEY = "http.listeners";
@@ -50,6 +52,34 @@ export function httpListeners(config: BrokerConfig): HttpListener[] {
 /** @throws {ConfigError} If an item of the setting is not HOST:PORT or https://HOST:PORT. */
 export function parseHttpListeners(key: string, text: string): HttpListener[] {
   return itemsOf(text).map((item) => listenerOf(item, key));
+}
+
+/**
+ * The addresses of a server that authenticates the broker's users, if the broker has any.
+ *
+ * @param warn Called for each one that is open to the network without protection.
+ * @throws {ConfigError} If the setting is invalid, or violates `security.strict`.
+ */
+export function checkedListeners(
+  config: BrokerConfig,
+  key: "schema.registry.listeners" | "rest.listeners",
+  name: PortName,
+  warn: Logger,
+): HttpListener[] {
+  return parseHttpListeners(key, config[key]).map((listener) => {
+    const authentication = !hasLogins(config)
+      ? "none"
+      : listener.kind === "https"
+      ? "encrypted"
+      : "cleartext";
+    const warning = checkPort(
+      name,
+      { ...listener, authentication },
+      config["security.strict"],
+    );
+    if (warning !== null) warn(warning);
+    return listener;
+  });
 }
 
 function itemsOf(text: string): string[] {

@@ -94,6 +94,7 @@ export function brokerOverrides(config: BrokerConfig, index: number): string[] {
     "http.listeners": "",
     "http.console": "off",
     "schema.registry.listeners": "",
+    "rest.listeners": "",
   }).flatMap(([key, value]) => value === null ? [] : `${key}=${value}`);
 }
 
@@ -157,6 +158,7 @@ export function checkMachine(config: BrokerConfig): void {
         "schema.registry.listeners",
         config["schema.registry.listeners"],
       ),
+      ...parseHttpListeners("rest.listeners", config["rest.listeners"]),
     ].map(({ port }) => port),
   ]);
   for (const first of derived.filter((port) => port !== 0)) {

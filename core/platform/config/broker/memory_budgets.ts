@@ -35,6 +35,8 @@ export interface MemoryBudgets {
   readonly decompressedBytes: number;
   /** Responses that sockets have not taken. */
   readonly responseBytes: number;
+  /** The bodies, fetched records and responses of the REST server, if it is on. */
+  readonly restBytes: number;
   /** What TLS connections buffer beyond their minimum, on all threads. */
   readonly tlsBytes: number;
   readonly tlsConnectionCount: number;
@@ -73,6 +75,7 @@ export function memoryBudgets(
     requestMaxBytes: ifSet(share(3)),
     decompressedBytes: ifSet(share(2)),
     responseBytes: share(10, 256 * MIB),
+    restBytes: Math.max(share(10, 256 * MIB), 16 * MIB),
     tlsBytes: share(10),
     tlsConnectionCount: ifSet(share(TLS_CONNECTION_BYTES)),
     queuedWriteBytes: share(16),

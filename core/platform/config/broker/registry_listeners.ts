@@ -2,13 +2,8 @@
 
 import type { Logger } from "../../logging/logger.ts";
 import { ConfigError } from "../config_error.ts";
-import { checkPort } from "../ports.ts";
 import type { BrokerConfig } from "./broker_config.ts";
-import {
-  hasLogins,
-  type HttpListener,
-  parseHttpListeners,
-} from "./http_listeners.ts";
+import { checkedListeners, type HttpListener } from "./http_listeners.ts";
 import { parseHttpUrls } from "../../base/http_urls.ts";
 
 /** The port that clients of Confluent's registry expect. */
@@ -32,19 +27,10 @@ export function registryListeners(
       { key },
     );
   }
-  const key = "schema.registry.listeners";
-  return parseHttpListeners(key, config[key]).map((listener) => {
-    const authentication = !hasLogins(config)
-      ? "none"
-      : listener.kind === "https"
-      ? "encrypted"
-      : "cleartext";
-    const warning = checkPort(
-      "broker's schema registry",
-      { ...listener, authentication },
-      config["security.strict"],
-    );
-    if (warning !== null) warn(warning);
-    return listener;
-  });
+  return checkedListeners(
+    config,
+    "schema.registry.listeners",
+    "broker's schema registry",
+    warn,
+  );
 }

@@ -166,34 +166,79 @@ function keyOf(
 }
 
 function requestOf(request: Request) {
-  const [path, ...query] = (request.url ?? "/").split("?");
-  const { headers, socket: { remoteAddress = "", remotePort = 0 } } = request;
+  const { url = "/", headers, socket } = request;
+  const queryAt = url.indexOf("?");
   return {
     method: request.method ?? "GET",
-    path,
-    query: query.join("?"),
-    peer: joinHostPort(remoteAddress, remotePort),
-    header: (name: string) =>
-      (headers[name] ?? (name === "host" ? headers[":authority"] : null))
-        ?.toString() ?? null,
-    // A handler that stops reading can still respond.
-    body: request.iterator({ destroyOnReturn: false }) as AsyncIterable<
-      Uint8Array
-    >,
+    path: queryAt < 0 ? url : url.slice(0, queryAt),
+    query: queryAt < 0 ? "" : url.slice(queryAt + 1),
+    peer: joinHostPort(socket.remoteAddress ?? "", socket.remotePort ?? 0),
+    header(name: string): string | null {
+      if (Object.hasOwn(headers, name)) return headers[name]!.toString();
+      return name === "host" ? headers[":authority"]?.toString() ?? null : null;
+    },
+    body: new RequestBody(request),
   };
 }
 
+class RequestBody implements AsyncIterable<Uint8Array> {
+  constructor(private readonly request: Request) {}
+
+  /** A handler that stops reading can still respond. */
+  [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
+    return this.request.iterator({ destroyOnReturn: false });
+  }
+}
+
+function receive(
+  request: Request,
+  take: (chunk: Uint8Array) => void,
+): Promise<boolean> {
+  // One signature for both kinds of request.
+  const from = request as IncomingMessage;
+  if (from.destroyed || from.aborted) return Promise.resolve(false);
+  return new Promise((resolve, reject) => {
+    const onData = (chunk: Uint8Array): void => {
+      try {
+        take(chunk);
+      } catch (error) {
+        from.off("data", onData);
+        reject(error);
+      }
+    };
+    // An HTTP/2 request that was reset has an end too.
+    from.on("data", onData).on("end", () => resolve(!from.aborted))
+      .on("close", () => resolve(false));
+  });
+}
+
 function exchangeOf(request: Request, response: Response): HttpExchange {
-  const gone = new AbortController();
   // One signature for both kinds of response.
   const to = response as ServerResponse;
-  to.on("close", () => gone.abort());
+  // Aborting a signal costs more than a small request, and few handlers need it.
+  let gone: AbortController | undefined, isClosed = false;
+  to.on("close", () => {
+    isClosed = true;
+    gone?.abort();
+  });
+  const { method, path, query, peer, header, body } = requestOf(request);
   return {
-    ...requestOf(request),
-    gone: gone.signal,
+    method,
+    path,
+    query,
+    peer,
+    header,
+    body,
+    get gone() {
+      gone ??= new AbortController();
+      if (isClosed) gone.abort();
+      return gone.signal;
+    },
+    receive: (take) => receive(request, take),
+    disconnect: () => void to.destroy(),
     begin: (status, headers) => void to.writeHead(status, headers),
     write(text) {
-      if (gone.signal.aborted) return Promise.resolve();
+      if (isClosed) return Promise.resolve();
       if (text === "") return Promise.resolve(to.flushHeaders());
       return new Promise((resolve) => {
         const done = () => {
@@ -203,11 +248,13 @@ function exchangeOf(request: Request, response: Response): HttpExchange {
         to.on("close", done).write(text, done);
       });
     },
-    end() {
+    end(text) {
       // Without a trailer, HTTP/2 ends with an empty chunk, which clients mistake for a
       // broken row.
-      if (request.httpVersionMajor === 2) to.addTrailers({ "kq-end": "1" });
-      to.end();
+      if (request.httpVersionMajor === 2 && text === undefined) {
+        to.addTrailers({ "kq-end": "1" });
+      }
+      to.end(text);
       request.resume();
     },
   };

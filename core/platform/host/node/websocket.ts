@@ -51,6 +51,7 @@ export function socketReply(
         if (taken === null) socket.write(text, () => done());
         else taken.send(text, () => done());
       }),
-    end: () => taken === null ? void socket.end() : taken.close(NORMAL_END),
+    end: (text = "") =>
+      taken === null ? void socket.end(text) : taken.close(NORMAL_END),
   };
 }

@@ -70,6 +70,15 @@ export function passwordLogin(login: PasswordLogin): OwnLogin {
   };
 }
 
+/** Credentials from a token that the caller already has. */
+export function tokenLogin(token: Secret): OwnLogin {
+  return {
+    mechanism: "OAUTHBEARER",
+    user: "the token's owner",
+    begin: () => Promise.resolve(new BearerClient(token)),
+  };
+}
+
 export interface TokenSource {
   /** The token's source: a file, or an issuer that returns it for the id and secret. */
   readonly address: string | null;

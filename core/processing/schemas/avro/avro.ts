@@ -41,9 +41,10 @@ export class AvroSchema implements Schema {
     return avroDecoder(this.type, type, style, column, usesExponent);
   }
 
-  encoder({ style }: CodecOptions): (value: unknown) => Uint8Array {
+  encoder({ style, isAvroJson }: CodecOptions): (value: unknown) => Uint8Array {
     const encoder = new AvroEncoder();
-    return (value) => encoder.encode(this.type, value, style);
+    return (value) =>
+      encoder.encode(this.type, value, isAvroJson ? "avro" : style);
   }
 
   validator(): (payload: Uint8Array) => void {

@@ -36,8 +36,8 @@ import {
   timeTypeOf,
 } from "./logical_types.ts";
 
-/** `default` is the JSON of a field's default, where bytes are Latin-1 and unions have no label. */
-type Form = JsonStyle | "default";
+/** `avro` is Avro's JSON encoding, where bytes are Latin-1. So is a field's `default`, but its unions have no label. */
+type Form = JsonStyle | "avro" | "default";
 
 const INT = { name: "int", bits: 32, isSigned: true } as const;
 const LONG = { name: "long", bits: 64, isSigned: true } as const;
@@ -165,7 +165,9 @@ export class AvroEncoder {
     const lookUp = memberLookup(value, form === "sql" ? form : "plain");
     const datum: Record<string, unknown> = {};
     const given = fields.map(({ name }) => lookUp(name));
-    if (form === "plain") rejectUnknown(type, fields, value, given);
+    if (form === "plain" || form === "avro") {
+      rejectUnknown(type, fields, value, given);
+    }
     for (let index = 0; index < fields.length; index++) {
       const field = fields[index];
       const { name, key } = field;
@@ -210,7 +212,7 @@ export class AvroEncoder {
       .sort(([a], [b]) => rank(a, value, form) - rank(b, value, form));
     const labeled = form === "default" ? [] : labeledBranches(branches, value);
     // The order in which the decoder's own output is never ambiguous.
-    const attempts = isLabeledUnion(type)
+    const attempts = form === "avro" || isLabeledUnion(type)
       ? [...labeled, ...bare]
       : [...bare, ...labeled];
     let firstError: unknown;
@@ -245,7 +247,7 @@ export class AvroEncoder {
 /** avsc writes an unpaired surrogate as invalid UTF-8. SQL replaces it, as in its other formats. */
 function wellFormed(text: string, form: Form): string {
   if (text.isWellFormed()) return text;
-  if (form !== "plain") return text.toWellFormed();
+  if (form === "sql" || form === "default") return text.toWellFormed();
   throw mismatch("a string without unpaired surrogates", text);
 }
 
@@ -323,10 +325,14 @@ function integerOf(type: AvroType, value: unknown, form: Form): bigint {
 function bytesOf(type: AvroType, value: unknown, form: Form): Uint8Array {
   const sizeBytes = kindOf(type) === "fixed" ? type.size : undefined;
   const decimal = decimalTypeOf(type);
-  if (decimal !== null && form !== "default") {
+  const isLatin1 = form === "default" || form === "avro";
+  if (decimal !== null && !isLatin1) {
     return decimalBytes(value, decimal, sizeBytes, form);
   }
-  const bytes = form === "default"
+  if (form === "avro" && /[^\0-\xff]/.test(toText(value, "plain"))) {
+    throw mismatch("bytes as characters up to \\u00ff", value);
+  }
+  const bytes = isLatin1
     ? encodeLatin1(toText(value, "plain"))
     : toBytes(value);
   if (bytes.length === (sizeBytes ?? bytes.length)) return bytes;

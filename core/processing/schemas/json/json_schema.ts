@@ -103,6 +103,15 @@ export class JsonSchema implements Schema {
   }
 
   encoder(options?: CodecOptions): (value: unknown) => Uint8Array {
+    const compilePattern = options?.compilePattern;
+    if (compilePattern !== undefined) {
+      const validate = this.validator({ compilePattern });
+      return (value) => {
+        const payload = encodeUtf8(exactJsonText(value));
+        validate(payload);
+        return payload;
+      };
+    }
     const validate = this.#compile();
     return (value) => {
       let text = exactJsonText(value);

@@ -6,6 +6,7 @@ import type { Clock } from "../../../platform/host/host.ts";
 import {
   type BasicCredentials,
   basicCredentials,
+  bearerToken,
 } from "../../../platform/http/basic_credentials.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { SqlCluster } from "../cluster/cluster.ts";
@@ -19,14 +20,20 @@ export interface UserCluster extends SqlCluster {
   close(): Promise<void>;
 }
 
-interface Login {
-  readonly name: string;
-  readonly credentials: BasicCredentials;
-  readonly cluster: UserCluster;
+/** A client with a user's credentials. `list` fails if the cluster rejects them. */
+interface UserConnection {
+  list(): Promise<unknown>;
+  close(): Promise<void>;
 }
 
-interface Session {
-  readonly login: Promise<Login>;
+interface Login<C> {
+  readonly name: string;
+  readonly credentials: BasicCredentials;
+  readonly cluster: C;
+}
+
+interface Session<C> {
+  readonly login: Promise<Login<C>>;
   /** Aborted with a `RequestError` when the cluster no longer accepts the password. */
   readonly revoked: AbortController;
   /** Stops the timer of the next verification. */
@@ -34,15 +41,19 @@ interface Session {
   requestCount: number;
 }
 
-export class Logins {
-  readonly #connect: (user: string, password: string) => UserCluster;
+export class Logins<C extends UserConnection = UserCluster> {
+  readonly #connect: (user: string, password: string) => C;
   readonly #clock: Clock;
-  readonly #sessions = new Map<string, Session>();
+  readonly #sessions = new Map<string, Session<C>>();
+  readonly #takesTokens: boolean;
 
+  /** @param takesTokens A bearer token is then the password of a user whose name is empty. */
   constructor(
-    connect: (user: string, password: string) => UserCluster,
+    connect: (user: string, password: string) => C,
     clock: Clock,
+    takesTokens = false,
   ) {
+    this.#takesTokens = takesTokens;
     this.#connect = connect;
     this.#clock = clock;
   }
@@ -54,7 +65,7 @@ export class Logins {
   async as(
     header: string | null,
     use: (
-      user: SqlCluster,
+      user: C,
       name: string,
       revoked: AbortSignal,
     ) => Promise<void>,
@@ -72,17 +83,22 @@ export class Logins {
     }
   }
 
-  #open(header: string): Session {
+  #open(header: string): Session<C> {
     if (this.#sessions.size >= SESSIONS_MAX) {
       throw new RequestError(
         "too many concurrent logins; retry later",
         42900,
       );
     }
-    const candidates = basicCredentials(header);
+    const token = this.#takesTokens ? bearerToken(header) : undefined;
+    const candidates = token === undefined
+      ? basicCredentials(header)
+      : [{ user: "", password: token }];
     if (candidates.length === 0) {
       throw new RequestError(
-        "log in as a user of the cluster, by HTTP Basic: kq sql -u USER, curl -u USER",
+        this.#takesTokens
+          ? "authenticate as a user of the cluster, with HTTP Basic or a bearer token"
+          : "log in as a user of the cluster, by HTTP Basic: kq sql -u USER, curl -u USER",
         40100,
       );
     }
@@ -94,7 +110,7 @@ export class Logins {
       void this.#forget(header);
       void this.#verify(session);
     });
-    const session: Session = {
+    const session: Session<C> = {
       login,
       revoked: new AbortController(),
       cancel,
@@ -105,7 +121,7 @@ export class Logins {
   }
 
   /** Repeats while the session has open requests. An unreachable cluster ends none of them. */
-  async #verify(session: Session): Promise<void> {
+  async #verify(session: Session<C>): Promise<void> {
     if (session.requestCount === 0) return;
     try {
       const { cluster } = await this.#logIn([
@@ -116,7 +132,9 @@ export class Logins {
       if (error instanceof RequestError) {
         return session.revoked.abort(
           new RequestError(
-            "the request was ended, because its user was deleted or has a new password; log in again",
+            (await session.login).name === ""
+              ? "the request was ended, because its token is no longer accepted"
+              : "the request was ended, because its user was deleted or has a new password; log in again",
             40100,
           ),
         );
@@ -126,7 +144,7 @@ export class Logins {
     session.cancel = this.#clock.after(KEPT_MS, () => this.#verify(session));
   }
 
-  async #logIn(candidates: readonly BasicCredentials[]): Promise<Login> {
+  async #logIn(candidates: readonly BasicCredentials[]): Promise<Login<C>> {
     for (const { user, password } of candidates) {
       const cluster = this.#connect(user, password);
       try {
@@ -137,6 +155,9 @@ export class Logins {
         const isRejected = error instanceof KafkaError &&
           error.errorName === "SASL_AUTHENTICATION_FAILED";
         if (!isRejected) throw error;
+        if (user === "") {
+          throw new RequestError("the token is not accepted", 40100);
+        }
       }
     }
     throw new RequestError(
@@ -159,7 +180,9 @@ export class Logins {
 }
 
 /** A failed login has no connections left. */
-function closeSession({ login, cancel }: Session): Promise<void> {
+function closeSession(
+  { login, cancel }: Session<UserConnection>,
+): Promise<void> {
   cancel();
   return login.then(({ cluster }) => cluster.close(), () => {});
 }

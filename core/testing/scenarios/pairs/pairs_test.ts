@@ -36,6 +36,7 @@ const ROW_OF_FEATURE: Record<string, State | null> = {
   losses: null,
   mirror_topics: "mirrored",
   replica_checks: null,
+  rest: null,
   self_repair: "reassigning",
   tiered: "tiered",
   trash: "trashed",

@@ -34,7 +34,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
     "mirror",
     "capture",
   ],
-  "Process": ["schema", "registry", "queue", "sql", "streams"],
+  "Process": ["schema", "registry", "rest", "queue", "sql", "streams"],
   "Metadata": ["coordinator", "quorum", "kraft", "zk"],
   "Test": ["run", "fault"],
 };

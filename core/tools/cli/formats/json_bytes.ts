@@ -272,7 +272,7 @@ export class JsonObjectParser {
 }
 
 /** @returns 0 if a word has no quote, backslash or control character; otherwise marks for `firstMarked`. */
-function markSpecialBytes(word: number): number {
+export function markSpecialBytes(word: number): number {
   // Subtracting n sets the top bit of an ASCII byte below n. The first XOR swaps the quote with
   // the space, next to the control characters. The second turns the backslash into 0.
   return ((word ^ 0x02020202) - 0x21212121 | (word ^ 0x5c5c5c5c) - 0x01010101) &

@@ -68,6 +68,9 @@ http.metrics.open: true
 {{- else }}
 http.listeners: 127.0.0.1:9404
 {{- end }}
+{{- if (.Values.rest).enabled }}
+rest.listeners: {{ if .Values.tls.secretName }}https://{{ end }}0.0.0.0:8082
+{{- end }}
 {{- if .Values.tls.secretName }}
 config.providers: dir
 config.providers.dir.class: org.apache.kafka.common.config.provider.DirectoryConfigProvider

@@ -12,7 +12,7 @@ spec:
     - from:
         - podSelector:
             matchLabels: {{- include "kq.selector" . | nindent 14 }}
-    - ports: [{ port: 9092 }]
+    - ports: [{ port: 9092 }{{ if (.Values.rest).enabled }}, { port: 8082 }{{ end }}]
       {{- if not (dig "allowExternal" true .Values.networkPolicy) }}
       from:
         - podSelector:

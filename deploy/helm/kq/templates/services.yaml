@@ -8,6 +8,9 @@ spec:
   selector: {{- include "kq.selector" . | nindent 4 }}
   ports:
     - { name: client, port: 9092, targetPort: client }
+    {{- if (.Values.rest).enabled }}
+    - { name: rest, port: 8082, targetPort: rest }
+    {{- end }}
 ---
 # Gives each pod its DNS name, also before it is ready: the controllers must find each other first.
 apiVersion: v1

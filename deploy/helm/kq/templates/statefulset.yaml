@@ -148,6 +148,9 @@ spec:
             - { name: external, containerPort: 9095 }
             {{- end }}
             - { name: http, containerPort: 9404 }
+            {{- if (.Values.rest).enabled }}
+            - { name: rest, containerPort: 8082 }
+            {{- end }}
           startupProbe: {{- include "kq.livenessProbe" . | nindent 12 }}
             periodSeconds: 5
             failureThreshold: 120
