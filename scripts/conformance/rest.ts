@@ -28,6 +28,9 @@ const FOLLOWER = `
   });
   source.onopen = () => console.error("open");
   source.onmessage = ({ data }) => console.log(data);
+  source.onerror = ({ code, message, data }) => console.error(code, message, data);
+  // The library's timer for reconnecting does not keep a process alive.
+  setInterval(() => {}, 1000);
 `;
 
 for (const name of ["curl", "kcat"]) await debianTool(name);
@@ -186,6 +189,9 @@ async function writeThroughKills(): Promise<void> {
     );
     return logOf(name);
   });
+  for (const { err } of followers) {
+    await waitUntil(() => Deno.readTextFileSync(err).includes("open\n"), "the EventSource to open", LONG);
+  }
   const sent: { status: number; value: string; place?: string }[] = [];
   let isDone = false;
   const writers = restPorts.map(async (port) => {
