@@ -2,7 +2,7 @@
 //
 // Each round copies a new table, and then reads a backlog of updates in transactions of 100 rows. A rate
 // counts from the first record in the topic until the last one is committed, so no start counts. Connect's
-// worker stays up, with the JVM's default settings, and its best round counts. kq starts for each step, and its
+// worker stays up, with a heap of 512 MB, and its best round counts. kq starts for each step, and its
 // median counts. `--large` measures instead the peak memory for a table and a transaction of ten million rows.
 //
 // usage: scripts/bench capture [--quick] [--large] [KQ]

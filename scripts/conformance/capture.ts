@@ -1,12 +1,17 @@
 // `kq capture` on real PostgreSQL servers with TLS and SCRAM: types, schema changes, lost changes, and
-// the health of the database. PostgreSQL itself compares each topic with its table.
+// the health of the database. PostgreSQL itself compares each topic with its table. The oldest release writes
+// to Apache Kafka.
 //
 // usage: scripts/deno run -A scripts/conformance/capture.ts [debian|latest|oldest [PATTERN]]
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { testAuthority } from "../../core/testing/fixtures/certificates.ts";
 import { eventually, pause, waitUntil } from "../../core/testing/wait_until.ts";
-import { freePort } from "../harness/brokers/single_broker.ts";
+import {
+  freePort,
+  startKafka,
+  startKq,
+} from "../harness/brokers/single_broker.ts";
 import { CaptureSite, PASSWORD } from "../harness/capture_site.ts";
 import { POSTGRES_BUILDS, type PostgresBuild } from "../harness/postgres.ts";
 import {
@@ -410,7 +415,7 @@ for (
     ? POSTGRES_BUILDS
     : [chosen as PostgresBuild]
 ) {
-  await using site = new CaptureSite();
+  await using site = new CaptureSite(build === "oldest" ? startKafka : startKq);
   await site.start(build, ["max_replication_slots=20"]);
   for (
     const [name, run] of Object.entries(CASES).filter(([name]) =>

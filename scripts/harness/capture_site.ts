@@ -11,7 +11,12 @@ import {
   runCommand,
 } from "../../core/testing/fixtures/command_world.ts";
 import { untilStable } from "../../core/tools/capture/state.ts";
-import { type Broker, freePort, startKq } from "./brokers/single_broker.ts";
+import {
+  type Broker,
+  freePort,
+  startKq,
+  type StartOptions,
+} from "./brokers/single_broker.ts";
 import { KqProcess } from "./kq_process.ts";
 import {
   type Postgres,
@@ -38,6 +43,12 @@ export class CaptureSite implements AsyncDisposable {
   hasPassed = false;
   postgres!: Postgres;
   broker!: Broker;
+
+  /** @param startServer `startKq` or `startKafka`. */
+  constructor(
+    private readonly startServer: (options: StartOptions) => Promise<Broker> =
+      startKq,
+  ) {}
 
   /** The user `kq` may replicate, and is a member of the role `app`, which owns what `sql` creates. */
   async start(
@@ -68,7 +79,7 @@ export class CaptureSite implements AsyncDisposable {
 
   async startBroker(): Promise<void> {
     const settings = { "group.initial.rebalance.delay.ms": "0" };
-    this.broker = await startKq({
+    this.broker = await this.startServer({
       work: this.work,
       port: this.brokerPort,
       settings,

@@ -301,7 +301,7 @@ export const clients: readonly Check[] = [
   {
     name: "captures of real PostgreSQL servers",
     long: [`${RUN} scripts/conformance/capture.ts`, 20],
-    needs: ["micromamba"],
+    needs: ["Java and Maven", "micromamba"],
     printsCounts: true,
   },
   {
