@@ -9,6 +9,7 @@ import {
 import { startBroker, type TestBroker } from "../../../testing.ts";
 import { denoHost } from "../../platform/host/deno_host.ts";
 import { runCommand } from "../../testing/fixtures/command_world.ts";
+import { basic, RestClient } from "../../testing/fixtures/rest_client.ts";
 import { RunningKq } from "../../testing/running_kq.ts";
 import { waitUntil } from "../../testing/wait_until.ts";
 
@@ -132,6 +133,15 @@ Deno.test("kq run passes the exit code on, and rejects faults without the flag",
     equal(await run.stop(signal), signal === "SIGTERM" ? 9 : 137);
     await waitUntil(() => !exists(path), "the cleanup");
   }
+});
+
+Deno.test("the rest option serves records over HTTP to the cluster's users", async () => {
+  await using broker = await startBroker({ rest: true, sasl: true, topics: ["a"] });
+  equal(broker.env.KAFKA_REST_URL, broker.restUrl);
+  const { username, password } = broker.sasl!;
+  const post = async (headers = {}) =>
+    (await new RestClient(broker.restUrl!, headers).post("/topics/a", "x")).status;
+  deepEqual([await post(), await post(basic(username, password))], [401, 200]);
 });
 
 Deno.test("the registry option serves a schema registry, also beside SASL", async () => {
