@@ -48,7 +48,9 @@ Deno.test("records over HTTP", async ({ step }) => {
   ]);
   await broker.until(/ready on/);
   const server = new RunningKq(
-    `rest start -b ${bootstrap} --listen 127.0.0.1:${port + 2}`.split(" "),
+    `rest start -b ${bootstrap} --listen 127.0.0.1:${
+      port + 2
+    } -X request.timeout.ms=60000`.split(" "),
   );
   const config = { "bootstrap.servers": bootstrap };
   const admin = createAdmin(denoHost(), config);
@@ -362,6 +364,25 @@ Deno.test("records over HTTP", async ({ step }) => {
             await rest.get("/topics/own-avro/records?limit=1&decode=none"),
           ),
           [{ base64: "AAAAAAECAgJhAv8=" }],
+        );
+      },
+    );
+    await step(
+      "a compressed body keeps its encoding, unless the server must read it",
+      async () => {
+        await kq("topic create zipped");
+        const headers = { "content-encoding": "gzip" };
+        equal((await rest.post("/topics/zipped", "x", headers)).status, 200);
+        deepEqual((await stored("zipped"))[0].headers, [{
+          key: "content-encoding",
+          value: encodeUtf8("gzip"),
+        }]);
+        for (const path of ["zipped?key_field=a", "own-avro"]) {
+          equal((await rest.post(`/topics/${path}`, "x", headers)).status, 415);
+        }
+        match(
+          failure(await rest.post("/topics/own-avro", "")),
+          /^422.*is not JSON/,
         );
       },
     );

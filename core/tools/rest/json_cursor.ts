@@ -198,6 +198,17 @@ export class JsonCursor {
   }
 }
 
+export function isJson(bytes: Uint8Array): boolean {
+  try {
+    const json = new JsonCursor(bytes);
+    json.skip();
+    json.end();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /**
  * The value at a path such as `alerts.0.labels.job`: the text of a string, and the JSON of any other
  * value. `null` if the value is null or missing.

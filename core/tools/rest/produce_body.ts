@@ -5,8 +5,9 @@ import type { RecordHeader } from "../../platform/record/record.ts";
 import type { HttpExchange } from "../../platform/host/http.ts";
 import { shortened } from "../../processing/schemas/errors.ts";
 import type { Side } from "../cli/formats/content_types.ts";
-import { fieldAt } from "./json_cursor.ts";
+import { fieldAt, isJson } from "./json_cursor.ts";
 import {
+  expectUncompressed,
   invalidParameter,
   type Parameters,
   parseParameters,
@@ -45,7 +46,13 @@ export function bodyOptions(query: string): BodyOptions {
     key_header: given.key_header === undefined
       ? undefined
       : headerName("key_header", given.key_header),
-    headerNames: [...new Set(names.map((name) => headerName("headers", name)))],
+    // Without its Content-Encoding, a consumer could not read a compressed body.
+    headerNames: [
+      ...new Set([
+        ...names.map((name) => headerName("headers", name)),
+        "content-encoding",
+      ]),
+    ],
     usesSchemas: usesSchemas("encode", given.encode),
   };
 }
@@ -71,6 +78,7 @@ function keyOf(
 ): Uint8Array | null {
   if (key !== undefined) return encodeUtf8(key);
   if (field !== undefined) {
+    expectUncompressed(exchange);
     return fieldAt(body, field) ??
       reject(
         `key_field: the body has no field ${shortened(field)}, or it is null`,
@@ -87,14 +95,20 @@ function reject(message: string): never {
   throw new RestError(422, message);
 }
 
-function encoded(side: Side, encode: () => Uint8Array): Uint8Array {
+function encoded(
+  side: Side,
+  input: Uint8Array,
+  encode: (input: Uint8Array) => Uint8Array,
+): Uint8Array {
   try {
-    return encode();
+    return encode(input);
   } catch (error) {
-    const { message } = error as Error;
+    const reason = isJson(input)
+      ? (error as Error).message
+      : "the topic has a schema for it, and it is not JSON";
     throw new RestError(
       42203,
-      `cannot encode the ${side}: ${message}; to store it unchanged, add encode=none`,
+      `cannot encode the ${side}: ${reason}; to store it unchanged, add encode=none`,
     );
   }
 }
@@ -111,10 +125,11 @@ export async function produceBody(
   if (options.usesSchemas) {
     const encoders = await schemas.encoders(topic);
     if (key !== null && encoders.key !== null) {
-      key = encoded("key", () => encoders.key!.encodeText(key!));
+      key = encoded("key", key, encoders.key.encodeText);
     }
     if (encoders.value !== null) {
-      value = encoded("value", () => encoders.value!.encode(body));
+      expectUncompressed(exchange);
+      value = encoded("value", body, encoders.value.encode);
     }
   }
   const headers = options.headerNames.flatMap((name): RecordHeader[] => {

@@ -14,7 +14,7 @@ import {
   type ProxyRequest,
   SCHEMA_KINDS,
 } from "./proxy_request.ts";
-import { readBody, type RestRequest } from "./request.ts";
+import { expectUncompressed, readBody, type RestRequest } from "./request.ts";
 import { RestError, restErrorOf } from "./rest_error.ts";
 import { sendRecords, type SendResult } from "./send_records.ts";
 import { denied, expectPartition, type TopicInfo } from "./user_clients.ts";
@@ -30,10 +30,7 @@ export async function produceRecords(
   format: ProxyFormat,
 ): Promise<void> {
   const { exchange, lease, response } = request;
-  const encoding = exchange.header("content-encoding") ?? "identity";
-  if (encoding !== "identity") {
-    throw new RestError(415, "the body is compressed; send it uncompressed");
-  }
+  expectUncompressed(exchange);
   const parsed = parseProxyRequest(await readBody(request), format);
   lease.take(parsed.itemCount * ITEM_BYTES);
   for (const record of parsed.records) {

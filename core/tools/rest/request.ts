@@ -113,6 +113,17 @@ export async function readBody(
   return chunks.length === 1 ? chunks[0] : concatBytes(chunks);
 }
 
+/** For a body that is parsed. @throws {RestError} 415 */
+export function expectUncompressed(exchange: HttpExchange): void {
+  if ((exchange.header("content-encoding") ?? "identity") === "identity") {
+    return;
+  }
+  throw new RestError(
+    415,
+    "the server must read this body, and does not decompress it; send it without Content-Encoding",
+  );
+}
+
 export type Parameters<Name extends string> = Partial<Record<Name, string>>;
 
 /**

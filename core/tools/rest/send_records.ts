@@ -10,7 +10,7 @@ import { isLoginFailure } from "../../client/sasl_authentication.ts";
 import { SECOND_MS } from "../../platform/base/units.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { RestRequest } from "./request.ts";
-import { overQuota, RestError } from "./rest_error.ts";
+import { overQuota, RestError, restErrorOf } from "./rest_error.ts";
 
 /** A shorter wait for the quota delays a request, as it delays a Kafka client. */
 const THROTTLE_MS_MAX = SECOND_MS;
@@ -38,7 +38,7 @@ export function sendRecords(
       if (result instanceof Error) metrics.failedCount++;
       else metrics.writtenCount++;
       if (needsNewProducer(result)) client.replaceProducer(producer);
-      results[index] = result;
+      results[index] = result instanceof Error ? explained(result) : result;
       if (--openCount === 0) resolve(results);
     };
     const send = (index: number, attempt: number): void =>
@@ -54,6 +54,19 @@ export function sendRecords(
       });
     for (let index = 0; index < records.length; index++) send(index, 1);
   });
+}
+
+/** The producer's errors are about a batch, which holds the records of several requests. */
+function explained(error: Error): RestError {
+  const failure = restErrorOf(error);
+  const reason = failure.message.replace(/^\d+ record\(s\)/, "the records");
+  return new RestError(
+    failure.code,
+    failure.status === 503
+      ? `the record is not stored: ${reason}; retry later, or check kq cluster health`
+      : reason,
+    failure.details,
+  );
 }
 
 function needsNewProducer(result: SendResult): boolean {

@@ -54,6 +54,8 @@ export interface StandaloneAccess
 
 export function standaloneAccess(options: StandaloneOptions): StandaloneAccess {
   const { host, topics, registry, mechanism } = options;
+  // An invalid producer setting stops the start, instead of failing each request.
+  callerSettings({ config: topics.config }, STANDALONE_MEMORY_BYTES);
   const logins = mechanism === null ? null : new Logins<Candidate>(
     (user, password) => candidate(options, user, new Secret(password)),
     host.clock,

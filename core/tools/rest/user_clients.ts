@@ -17,6 +17,7 @@ import type { ClientHost } from "../../platform/host/host.ts";
 import { operations } from "../../platform/security/acl/rule.ts";
 import { topicNameProblem } from "../../replication/metadata/topic_name.ts";
 import { shortened } from "../../processing/schemas/errors.ts";
+import { TIMEOUT_KEYS } from "../connection/delivery_timeout.ts";
 import { EndWatch } from "./end_watch.ts";
 import { LookupCache } from "./lookup_cache.ts";
 import { RestError } from "./rest_error.ts";
@@ -30,13 +31,12 @@ const CLIENT_BYTES = 512 * KIB;
 /** A broker may not know a topic that was just created. */
 const UNKNOWN_TOPIC_ATTEMPTS = 3;
 
-/** The timeouts end a request before most load balancers do, after 30 s. */
+/** A write ends before most load balancers give up, after 30 s. */
+const WRITE_TIMEOUT_MS = 20 * SECOND_MS;
+
 const DEFAULTS = {
-  "client.id": CLIENT_ID,
   "batch.size": 256 * KIB,
   "max.block.ms": 10 * SECOND_MS,
-  "request.timeout.ms": 10 * SECOND_MS,
-  "delivery.timeout.ms": 20 * SECOND_MS,
   "metadata.max.age.ms": 10 * SECOND_MS,
 };
 
@@ -56,7 +56,13 @@ export function callerSettings(
   const protocol = config.get("security.protocol") ?? "PLAINTEXT";
   const settings = readProducerSettings({
     ...DEFAULTS,
+    // A client file may set one of the timeouts, which must fit the others.
+    ...!TIMEOUT_KEYS.some((key) => config.has(key)) && {
+      "request.timeout.ms": WRITE_TIMEOUT_MS / 2,
+      "delivery.timeout.ms": WRITE_TIMEOUT_MS,
+    },
     ...Object.fromEntries(config),
+    "client.id": CLIENT_ID,
     ...login && { "security.protocol": protocol.replace(/sasl_/i, "") },
     "acks": "all",
     "buffer.memory": memoryBytes,

@@ -136,11 +136,16 @@ Deno.test("kq run passes the exit code on, and rejects faults without the flag",
 });
 
 Deno.test("the rest option serves records over HTTP to the cluster's users", async () => {
-  await using broker = await startBroker({ rest: true, sasl: true, topics: ["a"] });
+  await using broker = await startBroker({
+    rest: true,
+    sasl: true,
+    topics: ["a"],
+  });
   equal(broker.env.KAFKA_REST_URL, broker.restUrl);
   const { username, password } = broker.sasl!;
   const post = async (headers = {}) =>
-    (await new RestClient(broker.restUrl!, headers).post("/topics/a", "x")).status;
+    (await new RestClient(broker.restUrl!, headers).post("/topics/a", "x"))
+      .status;
   deepEqual([await post(), await post(basic(username, password))], [401, 200]);
 });
 
