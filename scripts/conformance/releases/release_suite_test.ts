@@ -8,9 +8,9 @@ const WITHOUT_BROKER =
 
 /** They are for kq's own clusters (scripts/checks/disaster-recovery), or serve what other rows cover. */
 // `queue` needs Kafka 4.2: see scripts/conformance/share_groups.
-// `backup` runs against Kafka in scripts/kills/backup_kills.ts.
+// `backup` runs against Kafka in scripts/kills/backup_kills.ts, and `capture` in scripts/conformance/capture.ts.
 const WITHOUT_ROW =
-  /^(run|backup .*|queue .*|fault .*|console|registry start|broker history|cluster (events|recover|verify|repair|losses|claim-store)|kraft .*|log purge|topic undelete|zk secure)$/;
+  /^(run|backup .*|capture.*|queue .*|fault .*|console|registry start|broker history|cluster (events|recover|verify|repair|losses|claim-store)|kraft .*|log purge|topic undelete|zk secure)$/;
 
 Deno.test("each command that contacts a broker has a row in the table of releases", () => {
   // "acl add; list" stands for two.
