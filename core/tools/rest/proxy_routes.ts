@@ -149,7 +149,7 @@ function sendMetadata(
   value: unknown,
 ): Promise<void> {
   const json = JSON.stringify(value);
-  lease.take(2 * json.length);
+  lease.takeToRead(2 * json.length);
   return response.sendResult(json, lease, PROXY_TYPE);
 }
 

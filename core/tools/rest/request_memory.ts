@@ -80,8 +80,6 @@ export class RequestMemory {
 
   #shortage(user: string, sizeBytes: number): "user" | "server" | null {
     const { maxBytes, usedBytes } = this;
-    // Otherwise, a batch that is larger than a user's share could never be read.
-    if (sizeBytes > maxBytes / 4 && usedBytes < maxBytes / 4) return null;
     const ownBytes = this.#usedByUser.get(user) ?? 0;
     if (ownBytes + sizeBytes > maxBytes / 2) return "user";
     return usedBytes + sizeBytes > maxBytes ? "server" : null;
@@ -113,10 +111,32 @@ export class Lease {
     readonly disconnect: () => void,
   ) {}
 
-  /** @throws {RestError} 429 or 503. */
+  /** For what the client sends. @throws {RestError} 429 or 503, and 413 if no retry could succeed. */
   take(sizeBytes: number): void {
-    if (this.#hasEnded) throw new RestError(408, "the client is too slow");
+    this.#expectOpen();
+    if (this.#heldBytes + sizeBytes > this.memory.maxBytes / 2) {
+      throw new RestError(
+        413,
+        "the request needs more memory than one user may take; send fewer records at a time, or larger chunks",
+      );
+    }
     this.memory.reserve(this.user, sizeBytes);
+    this.#heldBytes += sizeBytes;
+  }
+
+  /**
+   * For what the cluster returns. A client cannot make a stored batch smaller, so one request may
+   * exceed the limits while the others hold little.
+   *
+   * @throws {RestError} 429 or 503.
+   */
+  takeToRead(sizeBytes: number): void {
+    this.#expectOpen();
+    const { memory, user } = this, quarterBytes = memory.maxBytes / 4;
+    const mayExceed = this.#heldBytes + sizeBytes > quarterBytes &&
+      memory.usedBytes - this.#heldBytes < quarterBytes;
+    if (mayExceed) memory.count(user, sizeBytes);
+    else memory.reserve(user, sizeBytes);
     this.#heldBytes += sizeBytes;
   }
 
@@ -134,5 +154,9 @@ export class Lease {
   end(): void {
     this.give(this.#heldBytes);
     this.#hasEnded = true;
+  }
+
+  #expectOpen(): void {
+    if (this.#hasEnded) throw new RestError(408, "the client is too slow");
   }
 }

@@ -45,6 +45,13 @@ Deno.test("slow clients lose their memory to other requests, longest wait first"
 
 Deno.test("a batch that is larger than a user's share fits into an idle server", () => {
   const { open } = setUp();
-  open("a", 900);
-  throws(() => open("b", 300), { code: 503 });
+  const [first, second] = [open("a", 8), open("b", 8)];
+  // The batch, its decompressed records, and their JSON.
+  for (const sizeKib of [100, 700, 100]) first.takeToRead(sizeKib * KIB);
+  throws(() => second.takeToRead(300 * KIB), { code: 503 });
+});
+
+Deno.test("a write that can never fit gets 413, not a status that asks for a retry", () => {
+  const { open } = setUp();
+  throws(() => open("a", 300).take(300 * KIB), { code: 413 });
 });

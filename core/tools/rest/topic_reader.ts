@@ -121,7 +121,7 @@ export class TopicReader {
     for (let data; (data = this.#fetched.at(-1)); this.#fetched.pop()) {
       const chunk = takeOne(data);
       const json = chunk && await this.#jsonOf(chunk);
-      if (json !== null) this.#request.lease.take(2 * json.length);
+      if (json !== null) this.#request.lease.takeToRead(2 * json.length);
       this.#offsets.set(data.partition, data.nextOffset);
       if (json !== null) return json;
     }
@@ -217,7 +217,7 @@ export class TopicReader {
         DECOMPRESSED_BYTES_MAX,
       );
       if (content === data) return data;
-      lease.take(content.length);
+      lease.takeToRead(content.length);
       this.#decompressedBytes = content.length;
       return content;
     };
@@ -232,7 +232,7 @@ export class TopicReader {
       })
     ).filter(({ endOffset, fetchOffset }) => endOffset > fetchOffset);
     const sizeBytes = fetched.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    lease.take(sizeBytes);
+    lease.takeToRead(sizeBytes);
     this.#fetchedBytes = sizeBytes;
     this.#fetched = fetched.reverse();
     return fetched.length > 0;
