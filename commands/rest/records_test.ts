@@ -71,6 +71,7 @@ Deno.test("records over HTTP", async ({ step }) => {
   };
   const storedHex = async (topic: string) =>
     (await stored(topic)).map(({ value }) => value?.toHex() ?? null);
+  let stopped: Promise<number> | undefined;
   try {
     await server.until(/ready on/);
     await step(
@@ -129,6 +130,7 @@ Deno.test("records over HTTP", async ({ step }) => {
             ["raw?key_header=cookie", "x", /^400.*never stored/],
             ["raw?headers=x-gitlab-token", "x", /^400.*never stored/],
             ["raw?key_feild=a", "{}", /^400.*key_field/],
+            ["raw?partition=0", "x", /^400.*partitions\/N/],
             ["raw?key=a&key_field=a", "{}", /^400.*mutually exclusive/],
             ["raw?key_field=a", '{"a":null}', /^422.*no field a/],
             ["raw?key_field=a", '{"a":1', /^400.*invalid JSON/],
@@ -585,10 +587,32 @@ Deno.test("records over HTTP", async ({ step }) => {
         match(metrics, /^kq_rest_memory_bytes 0$/m);
       },
     );
+    await step(
+      "a broker that stops finishes the writes in flight",
+      async () => {
+        const upload = new TransformStream<Uint8Array, Uint8Array>();
+        const body = upload.writable.getWriter();
+        const reply = rest.post("/topics/raw", upload.readable);
+        await body.write(encodeUtf8("last"));
+        // The stream opens after the upload has begun, and ends when the shutdown begins.
+        const events = rest.events("/topics/raw/records");
+        await events.next();
+        stopped = broker.stop();
+        await Array.fromAsync(events);
+        match(failure(await rest.post("/topics/raw", "x")), /^503.*stopping/);
+        await body.close();
+        deepEqual((await reply).json, {
+          topic: "raw",
+          partition: 0,
+          offset: 0,
+        });
+        await stopped;
+      },
+    );
   } finally {
     admin.close();
     await server.stop();
-    await broker.stop();
+    await (stopped ?? broker.stop());
     await Deno.remove(folder, { recursive: true });
   }
 });

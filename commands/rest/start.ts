@@ -30,9 +30,6 @@ import { withLog } from "../../core/tools/servers/server_monitoring.ts";
 import { openRegistry } from "../../core/tools/sql_shell/http_clients.ts";
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 
-/** How long the requests in flight may take when the server stops. */
-const STOP_GRACE_MS = 5000;
-
 export default command({
   details: `
     Works with any Kafka cluster, and keeps no state, so several servers can run behind a load balancer. If it
@@ -127,7 +124,8 @@ export default command({
       context.note(`REST server ready on ${url}`);
       await untilInterrupted(context, new Promise(() => {})).catch(() => {});
     } finally {
-      await server.close(STOP_GRACE_MS);
+      await server.drain();
+      await server.close();
       await access.close();
       await topics.close();
     }

@@ -45,6 +45,8 @@ export interface RunningFeature {
   mbeans?(): MbeanRow[];
   /** Replaces the API table that clients reach. */
   wrapApis?(apis: readonly ServedApi[]): readonly ServedApi[];
+  /** Finishes the work that needs a serving broker, before a shutdown begins. */
+  drain?(): Promise<void>;
   stop?(): void;
 }
 

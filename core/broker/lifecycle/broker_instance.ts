@@ -10,6 +10,7 @@ import { ListenerTls } from "../auth/listener_tls.ts";
 import { type OwnName, ownNameOf } from "../config/bound_listeners.ts";
 import type { Broker, Logger } from "../api/broker.ts";
 import type { BrokerServices } from "./broker_services.ts";
+import type { FeatureSet } from "./feature_set.ts";
 import { Configuration } from "../config/configuration.ts";
 import { BrokerLimits, RESERVED_CONNECTIONS } from "../config/limits.ts";
 import { windowsOf } from "../config/start_settings.ts";
@@ -38,6 +39,7 @@ export interface Serving {
   readonly services: BrokerServices;
   readonly znodes: ZnodeClient;
   readonly keeper: MetadataKeeper;
+  readonly features: FeatureSet;
 }
 
 export class BrokerInstance {

@@ -73,6 +73,10 @@ export class FeatureSet implements Features {
     return null;
   }
 
+  async drain(): Promise<void> {
+    for (const each of this.#running) if (each.drain) await each.drain();
+  }
+
   stop(): void {
     for (const each of this.#running.toReversed()) each.stop?.();
   }

@@ -1,5 +1,5 @@
-// The shutdown of a broker: hand over leaderships, accept no new work, finish in-flight
-// requests, deregister, close the logs and mark them clean, end the session.
+// The shutdown of a broker: drain the features, hand over leaderships, accept no new work, finish
+// in-flight requests, deregister, close the logs and mark them clean, end the session.
 
 import { stackOf } from "../../platform/logging/logger.ts";
 import type { BrokerInstance, Serving } from "./broker_instance.ts";
@@ -49,6 +49,7 @@ async function stop(
   instance.monitoring.isStopping = true;
   instance.http.phase = "stopping";
   if (!instance.hasFailed && !instance.isRestarting) {
+    await serving.features.drain();
     const recorded = cluster.image.brokers.size < 2
       ? null
       : recordStop(znodes, {

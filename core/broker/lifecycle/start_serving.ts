@@ -82,7 +82,13 @@ export function startServing(
     log: instance.log,
     logger,
   });
-  const serving = instance.serving = { broker, services, znodes, keeper };
+  const serving = instance.serving = {
+    broker,
+    services,
+    znodes,
+    keeper,
+    features,
+  };
   services.start(bound, instance.ownName);
   instance.onClose(watchOwnLosses(broker));
   const served: Served = {

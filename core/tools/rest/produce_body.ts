@@ -20,7 +20,7 @@ import { sendRecords } from "./send_records.ts";
 import type { TopicInfo } from "./user_clients.ts";
 
 const KEY_SOURCES = ["key", "key_field", "key_header"] as const;
-const PARAMETERS = [...KEY_SOURCES, "headers", "encode"] as const;
+const PARAMETERS = [...KEY_SOURCES, "headers", "encode", "partition"] as const;
 
 /** A signature is no credential: it is valid for one body only, and consumers check it. */
 const CREDENTIAL =
@@ -35,6 +35,12 @@ export interface BodyOptions extends Parameters<typeof KEY_SOURCES[number]> {
 /** @throws {RestError} 400 */
 export function bodyOptions(query: string): BodyOptions {
   const given = parseParameters(query, PARAMETERS, true);
+  if (given.partition !== undefined) {
+    throw new RestError(
+      400,
+      "partition is not a parameter; post to /topics/TOPIC/partitions/N",
+    );
+  }
   const sources = KEY_SOURCES.filter((name) => given[name] !== undefined);
   if (sources.length > 1) {
     throw new RestError(400, `${sources.join(" and ")} are mutually exclusive`);

@@ -28,6 +28,8 @@ import { findRoute, serveRoute } from "./routes.ts";
 import { UserClients } from "./user_clients.ts";
 
 const CLEANUP_MS = 10 * SECOND_MS;
+/** How long the requests in flight may take when the server stops. */
+const DRAIN_MS = 5 * SECOND_MS;
 const DRAIN_CHECK_MS = 20;
 
 export class RestServer implements RestService {
@@ -76,18 +78,26 @@ export class RestServer implements RestService {
     return this.#metrics.rows(this.#memory, this.#clients);
   }
 
-  async close(graceMs: number = 0): Promise<void> {
+  async drain(): Promise<void> {
     const { clock } = this.#options.host;
-    const deadlineMs = clock.monotonicMs() + graceMs;
-    this.#stopping.isStopping = true;
-    for (const end of this.#stopping.readers) end();
+    const deadlineMs = clock.monotonicMs() + DRAIN_MS;
+    this.#beginStop();
     while (this.#memory.leaseCount > 0 && clock.monotonicMs() < deadlineMs) {
       await sleep(clock, DRAIN_CHECK_MS);
     }
+  }
+
+  async close(): Promise<void> {
+    this.#beginStop();
     this.#cancelCleanup();
     const closed = this.#servers.splice(0).map((server) => server.close());
     this.#clients.closeAll();
     await Promise.all(closed);
+  }
+
+  #beginStop(): void {
+    this.#stopping.isStopping = true;
+    for (const end of this.#stopping.readers) end();
   }
 
   #cleanUp(): void {

@@ -61,6 +61,7 @@ export interface RestService {
   /** @returns The URL. @throws {HostError} If the address cannot be bound. */
   listen(address: Address, tls: (() => TlsServer) | null): Promise<string>;
   mbeans(): MbeanRow[];
-  /** Rejects new requests, and gives the writes in flight `graceMs` to finish. */
-  close(graceMs?: number): Promise<void>;
+  /** Rejects new requests, ends the reads, and gives the writes in flight a few seconds to finish. */
+  drain(): Promise<void>;
+  close(): Promise<void>;
 }

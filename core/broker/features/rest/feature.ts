@@ -85,7 +85,11 @@ export function restFeature(
     },
     start: (served, rest) => {
       rest.serve(served);
-      return { service: rest, mbeans: () => rest.server?.mbeans() ?? [] };
+      return {
+        service: rest,
+        mbeans: () => rest.server?.mbeans() ?? [],
+        drain: async () => await rest.server?.drain(),
+      };
     },
   };
 }
