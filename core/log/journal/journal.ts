@@ -92,6 +92,7 @@ export class Journal {
   #turn = 0;
   #turnStartMs = 0;
   #isTurnOver = false;
+  #hasOverflowed = false;
   #generation = 0;
   /** The calls of `eraseAll` in progress. */
   #eraserCount = 0;
@@ -132,6 +133,7 @@ export class Journal {
     const [file] = this.#files;
     const sizeBytes = this.#buffer.sizeBytes + entryBytes(entry);
     if (sizeBytes > roundBytesMax(file)) {
+      this.#hasOverflowed = true;
       // The next round may start the other file's turn.
       if (this.#round !== null) this.#hurry(this.#round);
       return null;
@@ -382,6 +384,8 @@ export class Journal {
     const [used, spare] = this.#files;
     const logs = [...this.#logs];
     const fillMs = wasFull ? clock.monotonicMs() - this.#turnStartMs : Infinity;
+    const hasOverflowed = wasFull && this.#hasOverflowed;
+    this.#hasOverflowed = false;
     this.#files = [spare, used];
     spare.position = BLOCK_BYTES;
     spare.records.turnStarted();
@@ -418,6 +422,7 @@ export class Journal {
       sizeBytes: used.sizeBytes,
       otherSizeBytes: spare.sizeBytes,
       fillMs,
+      hasOverflowed,
       freeBytes: disk.space(path).freeBytes,
     });
     await used.growTo(sizeBytes, this.#isOpen);

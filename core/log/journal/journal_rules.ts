@@ -18,6 +18,8 @@ export const TURN_MS = 20_000;
 /** The files grow if a turn was shorter than this. */
 const SHORT_TURN_MS = 5000;
 const GROWTH_FACTOR = 4;
+/** Each log with a declined append syncs its own segment, which slows the recycling and so causes more of them. */
+const OVERFLOW_GROWTH_FACTOR = 16;
 /** A file grows to no more than this share of the free space. */
 const FREE_SHARE = 1 / 32;
 
@@ -69,17 +71,25 @@ export function nextFileBytes(facts: {
   readonly otherSizeBytes: number;
   /** How long it took to fill the file; `Infinity` if it was not full. */
   readonly fillMs: number;
+  /** Whether an append found no space in the file. */
+  readonly hasOverflowed: boolean;
   readonly freeBytes: number;
 }): number {
-  const { sizeBytes, otherSizeBytes, fillMs, freeBytes } = facts;
+  const { sizeBytes, otherSizeBytes, fillMs, hasOverflowed, freeBytes } = facts;
+  const factor = hasOverflowed
+    ? OVERFLOW_GROWTH_FACTOR
+    : fillMs < SHORT_TURN_MS
+    ? GROWTH_FACTOR
+    : 1;
   const wantedBytes = Math.min(
     Math.max(
       otherSizeBytes,
-      fillMs < SHORT_TURN_MS ? sizeBytes * GROWTH_FACTOR : sizeBytes,
+      sizeBytes * factor,
     ),
     FILE_BYTES_MAX,
+    2 ** Math.floor(Math.log2(freeBytes * FREE_SHARE)),
   );
-  return mayUse(wantedBytes, freeBytes) ? wantedBytes : sizeBytes;
+  return Math.max(wantedBytes, sizeBytes);
 }
 
 export function mayUse(fileBytes: number, freeBytes: number): boolean {

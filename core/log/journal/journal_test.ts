@@ -87,11 +87,24 @@ Deno.test("larger flush settings do not weaken the default", async () => {
 });
 
 Deno.test("the files grow under load, within their limit and a share of the free space", () => {
-  const facts = { otherSizeBytes: MIB, fillMs: 100, freeBytes: 1e12 };
+  const facts = {
+    otherSizeBytes: MIB,
+    fillMs: 100,
+    hasOverflowed: false,
+    freeBytes: 1e12,
+  };
   equal(nextFileBytes({ ...facts, sizeBytes: MIB }), 4 * MIB);
   equal(nextFileBytes({ ...facts, sizeBytes: FILE_BYTES_MAX }), FILE_BYTES_MAX);
   equal(nextFileBytes({ ...facts, sizeBytes: MIB, fillMs: Infinity }), MIB);
   equal(nextFileBytes({ ...facts, sizeBytes: MIB, freeBytes: 50 * MIB }), MIB);
+  const overflowed = {
+    ...facts,
+    sizeBytes: MIB,
+    fillMs: 9000,
+    hasOverflowed: true,
+  };
+  equal(nextFileBytes(overflowed), 16 * MIB);
+  equal(nextFileBytes({ ...overflowed, freeBytes: 300 * MIB }), 8 * MIB);
 });
 
 Deno.test("a full disk does not stop the journal", async () => {
