@@ -241,7 +241,7 @@ async function runCapture(
   } finally {
     if (counts.hasSlot) {
       context.note(
-        `note: the slot ${slot} keeps holding WAL, which fills the database's disk, until the capture runs again or kq capture remove --name ${name} drops it`,
+        `note: the slot ${slot} keeps holding WAL, which fills the database's disk, until the capture runs again or kq capture remove URL --name ${name} drops it`,
       );
     }
   }

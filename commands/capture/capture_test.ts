@@ -1,7 +1,13 @@
 // `kq capture`, its status and its removal, on a fake PostgreSQL. scripts/conformance/capture.ts uses real ones.
 
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
+import { FakePostgres } from "../../core/testing/fakes/fake_postgres.ts";
 import { CaptureWorld } from "../../core/testing/fixtures/capture_world.ts";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import {
+  type Grant,
+  withTenants,
+} from "../../core/testing/fixtures/tenant_world.ts";
 
 const ONCE = "--table orders --until-end";
 
@@ -190,6 +196,17 @@ test("a row that is too large stops it with the next step, and is not skipped", 
   await world.expectEqual("orders");
 });
 
+test("a capture that has stopped during its copy is behind, even if the database is idle", async (world) => {
+  world.postgres.write("orders", null, ["c", "0", "x".repeat(2_000_000)]);
+  world.postgres.commit();
+  await world.capture(ONCE, 3);
+  await world.sleep(20_000);
+  match(
+    (await world.capture("status --max-lag 10s", 1)).stdout,
+    /shop +stopped/,
+  );
+});
+
 test("without Kafka, the status shows the WAL, and the slot can be dropped", async (world) => {
   await world.capture(ONCE);
   world.kafka.kill();
@@ -217,6 +234,8 @@ test("no mistake prints a password", async (world) => {
       `--table ${url}`,
       `--name ${url}`,
       `--format ${url}`,
+      `--topic-prefix ${url}`,
+      "host=db password=s3cret",
       `--url=${url}`,
       `${url}?sslmode=s3cret`,
       `${url}?s3cret`,
@@ -231,3 +250,40 @@ test("no mistake prints a password", async (world) => {
     );
   }
 });
+
+Deno.test("a dry run names each missing permission, before the topics exist", () =>
+  withTenants(1, {}, async (world) => {
+    const own = world.cluster.host(1),
+      postgres = new FakePostgres(own.clock, "orders");
+    const host = { ...own, openPostgres: () => postgres.open(own.clock) };
+    const state = "kq-capture.shop.internal", grants: Grant[] = [];
+    const dryRun = async () => {
+      await world.setGrants("alice", grants);
+      return await runCommand(
+        [
+          ..."capture postgres://kq@db/shop --table orders --dry-run".split(
+            " ",
+          ),
+          ...world.flags("alice"),
+        ],
+        { host },
+      );
+    };
+    for (
+      const [operation, type, name] of [
+        ["Read", "Topic", state],
+        ["Read", "Topic", "orders"],
+        ["Write", "TransactionalId", "kq-capture.shop"],
+        ["Create", "Topic", "orders"],
+        ["Create", "Topic", state],
+        ["DescribeConfigs", "Topic", "orders"],
+      ] as const
+    ) {
+      match(
+        (await dryRun()).stderr,
+        new RegExp(`not authorized to ${operation} the [a-z ]+ ${name};`),
+      );
+      grants.push([operation, type, name]);
+    }
+    equal((await dryRun()).exitCode, 0);
+  }));

@@ -89,13 +89,13 @@ export default command({
         name: names.name,
         state: error !== null
           ? "lost"
+          : !slot?.activePid
+          ? "stopped"
           : isCopying
           ? "copying"
-          : slot?.activePid
-          ? "following"
-          : "stopped",
+          : "following",
         tables: stored && tables.length,
-        ...lagOf(error === null ? stored : null, inspection),
+        ...lagOf(error === null ? stored : null, inspection, isCopying),
         retainedWalBytes: slot?.retainedBytes ?? null,
       };
       const columns = Object.keys(row).map((field) => ({ field }));
@@ -121,12 +121,13 @@ export default command({
 function lagOf(
   stored: StoredState | null,
   { server }: Inspection,
+  isCopying: boolean,
 ): { secondsBehind: number | null; bytesBehind: number | null } {
   if (!stored?.progress) return { secondsBehind: null, bytesBehind: null };
   const { position, currentMs } = stored.progress;
   const bytesBehind = position && server.flushedLsn - position.lsn;
   return {
-    secondsBehind: bytesBehind === 0
+    secondsBehind: bytesBehind === 0 && !isCopying
       ? 0
       : Math.max(Math.round((server.timeMs - currentMs) / 1000), 0),
     bytesBehind,

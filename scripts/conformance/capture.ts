@@ -163,6 +163,13 @@ const CASES: Record<string, (scene: Scene) => Promise<void>> = {
       "alter table parts attach partition parts_b for values from (100) to (200)",
     );
     await step("drop table parts_c");
+    const fill = [
+      "create table parts_d partition of parts for values from (300) to (400)",
+      "insert into parts values (300, 'd')",
+    ];
+    await step(...fill, "drop table parts_d");
+    await step(...fill, "truncate parts_d");
+    doesNotMatch(await step("insert into parts values (301, 'd')"), /Copying/);
     await step("truncate parts");
   },
   added: async ({ site, line, step }) => {
@@ -212,6 +219,12 @@ const CASES: Record<string, (scene: Scene) => Promise<void>> = {
       );
       await site.postgres.sql(stdout);
     }
+    await site.must(`${line} --until-end`);
+    await site.expectEqual("grants");
+    await site.postgres.sql("alter table grants replica identity nothing");
+    const { stdout } = await site.kq(`${line} --until-end`);
+    equal(stdout, "ALTER TABLE public.grants REPLICA IDENTITY DEFAULT;\n");
+    await site.postgres.sql(`${stdout} update grants set id = 2`);
     await site.must(`${line} --until-end`);
     await site.expectEqual("grants");
   },
@@ -310,6 +323,21 @@ const CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await stops(/was removed from the publication/);
     await recovers(scene, "dropped");
   },
+  invalidated: async (scene) => {
+    const { site: { postgres }, step, stops } = scene;
+    await step("create table invalidated (id int primary key)");
+    await postgres.sql("alter system set max_slot_wal_keep_size = 0");
+    await postgres.sql("select pg_reload_conf()");
+    for (const id of [1, 2, 3]) {
+      await postgres.sql(
+        `insert into invalidated values (${id}); select pg_switch_wal(); checkpoint`,
+      );
+    }
+    await postgres.sql("alter system reset max_slot_wal_keep_size");
+    await postgres.sql("select pg_reload_conf()");
+    await stops(/has invalidated the slot kq_invalidated/);
+    await recovers(scene, "invalidated");
+  },
   restored: async (scene) => {
     const { site, step, stops } = scene,
       { postgres } = site,
@@ -397,6 +425,19 @@ const CASES: Record<string, (scene: Scene) => Promise<void>> = {
       () => site.log("locks"),
       { ...WAIT, intervalMs: 5 },
     );
+    capture.signal("SIGSTOP");
+    try {
+      match(
+        (await site.must("capture status URL --name locks")).stdout,
+        /copying/,
+      );
+      equal(
+        (await site.kq("capture remove URL --name locks --yes")).exitCode,
+        3,
+      );
+    } finally {
+      capture.signal("SIGCONT");
+    }
     // Without Kafka, the copy cannot end by itself.
     site.broker.process.signal("SIGSTOP");
     await pause(200);

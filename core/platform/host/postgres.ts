@@ -90,7 +90,7 @@ export interface Slot {
   readonly confirmedLsn: Lsn | null;
   readonly retainedBytes: number;
   readonly isInvalidated: boolean;
-  /** The server process that uses it. */
+  /** The server process that streams from it, or copies tables for its capture. */
   readonly activePid: number | null;
 }
 

@@ -46,8 +46,23 @@ function lacksOnDescribed(
   return bits !== 0 && lacks(bits, operation);
 }
 
-function denialText(operation: Checked, resource: string): string {
+function denialText(operation: Checked | "Create", resource: string): string {
   return `this user is not authorized to ${operation} ${resource}; grant it with kq acl add`;
+}
+
+/** Adds the permission and the topic to a broker's denial, which names neither. Other errors stay as they are. */
+export function explainDenial(
+  error: Error,
+  operation: Checked | "Create",
+  topic: string,
+): Error {
+  return error instanceof KafkaError &&
+      error.errorName === "TOPIC_AUTHORIZATION_FAILED"
+    ? new KafkaError(
+      error.errorName,
+      denialText(operation, `the topic ${topic}`),
+    )
+    : error;
 }
 
 /** The error for each of these topics, which need not exist, on which the user lacks the permission. */

@@ -47,6 +47,8 @@ export class ChangeWriter {
   readonly #targets: readonly Target[];
   /** By relation id; `null` for a table that is not captured. */
   readonly #routes = new Map<number, Route | null>();
+  /** Set after the description of a partitioned table, which that of the changed partition follows. */
+  #parentTopic: string | null = null;
 
   /** @param commit Commits the records up to the previous change. */
   constructor(
@@ -71,8 +73,12 @@ export class ChangeWriter {
         this.#targets.find(({ topic }) =>
           isSameTable(tracker.tableOf(topic), relation)
         );
-    if (target === undefined) return void this.#routes.set(id, null);
+    if (target === undefined) {
+      this.#checkPartition(id);
+      return void this.#routes.set(id, null);
+    }
     const table = tracker.tableOf(target.topic);
+    this.#parentTopic = table.kind === "p" ? target.topic : null;
     // Only the catalog has the order of the key's columns, but it may have changed since.
     const isCurrentKey = !relation.key?.length ||
       relation.key.toSorted().join() === table.key.toSorted().join();
@@ -151,7 +157,17 @@ export class ChangeWriter {
     for (const target of this.#targets) this.#forget(target);
   }
 
+  /** A partition that is created and dropped between two inspections appears only in the stream. */
+  #checkPartition(id: number): void {
+    const { tracker } = this, topic = this.#parentTopic;
+    if (topic === null || !tracker.job.format.isTable) return;
+    if (!tracker.stateOf(topic).copied?.leaves.some((leaf) => leaf.id === id)) {
+      tracker.requestCopy(topic, "a new partition has changes");
+    }
+  }
+
   #routeOf(relationId: number): Route | null {
+    this.#parentTopic = null;
     const route = this.#routes.get(relationId);
     assert(
       route !== undefined,

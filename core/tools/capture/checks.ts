@@ -41,7 +41,7 @@ export function findProblems(
         ? [{
           text: `the table ${
             tableSql(wanted[index])
-          } does not exist in the database ${server.database}`,
+          } does not exist in the database ${server.database}; correct its --table, where capital letters need quotes, as in '"Orders"'`,
         }]
         : [...unsafeProblems(table, server), ...readProblems(table, inspection)]
     ),
@@ -321,7 +321,7 @@ export function findLoss(
 }
 
 function removeCommand({ name }: CaptureNames): string {
-  return `kq capture remove --name ${name} --dry-run with the same URL, then the same without --dry-run`;
+  return `kq capture remove URL --name ${name} --dry-run, then with --yes instead`;
 }
 
 export function lostChangesError(

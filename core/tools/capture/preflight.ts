@@ -22,6 +22,7 @@ import {
   ownerError,
   ProblemsError,
   unpublishSql,
+  unsafeProblems,
 } from "./checks.ts";
 import type { CaptureJob } from "./job.ts";
 import { capturedColumns } from "./shape.ts";
@@ -47,10 +48,16 @@ export async function inspectChecked(
         `kq has removed ${list} from the publication, so that updates and deletes do not fail`,
     });
   } else if (broken.length > 0) {
+    // To leave the publication loses changes, so it is only for a table that no statement repairs.
+    const keyless = broken.filter((table) =>
+      unsafeProblems(table, inspection.server).some(({ sql }) =>
+        sql === undefined
+      )
+    );
     problems.push({
       text:
         `updates and deletes of ${list} fail while the publication has a table without a key`,
-      sql: [unpublishSql(names.slot, broken)],
+      sql: keyless.length === 0 ? [] : [unpublishSql(names.slot, keyless)],
     });
   }
   throw new ProblemsError(problems);
@@ -100,7 +107,7 @@ export async function preflight(
     await requireOnTopics(admin, operation, all.filter(exists));
   }
   await createMissingTopics(admin, all, format, true);
-  if (format.isTable) await requireCompacted(admin, topics.filter(exists));
+  if (format.isTable) await requireCompacted(admin, topics);
 
   const harms: Harm[] = [];
   for (const [index, topic] of topics.entries()) {

@@ -91,7 +91,10 @@ export function reasonToCopy(
     if (id !== now.id) return "a partition was truncated or rewritten";
     if (old.columnsVersion !== now.columnsVersion) return "it was rewritten";
   }
-  return null;
+  // A table's first file is named after its id.
+  return addedLeafIds(old, now).some((id) => leaves.get(id)!.file !== `${id}`)
+    ? "a new partition was truncated or rewritten"
+    : null;
 }
 
 /** The partitions that may have been attached with rows in them. */

@@ -31,7 +31,7 @@ export function parseTableName(text: string): TableName {
   const [, schema = "public", name] = TABLE_NAME.exec(text) ?? [];
   if (name === undefined || text.includes("://")) {
     throw new UsageError(
-      "--table: expected TABLE or SCHEMA.TABLE; repeat the flag for each table",
+      `--table: expected TABLE or SCHEMA.TABLE, with quotes as in '"Order items"' for special characters; repeat the flag for each table`,
     );
   }
   const plain = (part: string): string =>

@@ -7,6 +7,7 @@ import { knownTopic, refresh, spansOf } from "../../client/topic_lookups.ts";
 import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
 import type { TableName } from "../../platform/host/postgres.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { explainDenial } from "../access/permissions.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import type { Position } from "./cursor.ts";
@@ -101,7 +102,7 @@ export async function lookUpTopics(
     if (
       error && knownTopic(admin, name) === null &&
       error.errorName !== "UNKNOWN_TOPIC_OR_PARTITION"
-    ) throw error;
+    ) throw explainDenial(error, "Read", name);
   }
 }
 

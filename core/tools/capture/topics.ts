@@ -2,9 +2,9 @@
 
 import type { Admin } from "../../client/admin.ts";
 import { ConfigResourceType } from "../../client/admin/types.ts";
-import { throwFirst } from "../../client/results.ts";
 import { knownTopic, spansOf } from "../../client/topic_lookups.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { explainDenial } from "../access/permissions.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import { hasName } from "../inventory/read_errors.ts";
@@ -28,9 +28,10 @@ export async function createMissingTopics(
   const topics = (await missing()).map((name) => ({ name, configs }));
   if (topics.length === 0) return;
   const results = await admin.createTopics(topics, { validateOnly });
-  throwFirst(
-    results.filter(({ error }) => !hasName(error, "TOPIC_ALREADY_EXISTS")),
-  );
+  for (const [index, { error }] of results.entries()) {
+    if (error === null || hasName(error, "TOPIC_ALREADY_EXISTS")) continue;
+    throw explainDenial(error, "Create", topics[index].name);
+  }
   const deadlineMs = admin.cluster.deadline();
   for (
     let attempt = 1;
@@ -43,26 +44,30 @@ export async function createMissingTopics(
   }
 }
 
-/** @throws {ExitError} If a topic would lose rows by their age, or keep every version of a row. */
+/**
+ * For a topic that does not exist yet, it checks only the permission.
+ *
+ * @throws {ExitError} If a topic would lose rows by their age, or keep every version of a row.
+ */
 export async function requireCompacted(
   admin: Admin,
   names: readonly string[],
 ): Promise<void> {
-  if (names.length === 0) return;
   const described = await admin.describeConfigs(
     names.map((name) => ({ type: ConfigResourceType.topic, name })),
   );
-  throwFirst(described);
-  for (const [index, { entries }] of described.entries()) {
+  for (const [index, { entries, error }] of described.entries()) {
+    const topic = names[index];
+    if (
+      hasName(error, "UNKNOWN_TOPIC_OR_PARTITION") &&
+      knownTopic(admin, topic) === null
+    ) continue;
+    if (error !== null) throw explainDenial(error, "DescribeConfigs", topic);
     const policy = entries.find(({ name }) => name === "cleanup.policy")?.value;
     if (policy === "compact") continue;
     throw new ExitError(
       ExitCode.REFUSED,
-      `the topic ${
-        names[index]
-      } has cleanup.policy=${policy}, so it would lose rows; choose other topics with --topic-prefix, or run kq config set topic ${
-        names[index]
-      } cleanup.policy=compact`,
+      `the topic ${topic} has cleanup.policy=${policy}, so it would lose rows; choose other topics with --topic-prefix, or run kq config set topic ${topic} cleanup.policy=compact`,
     );
   }
 }

@@ -112,7 +112,7 @@ export class CaptureWriter {
       this.#sizeError ??= new ExitError(
         ExitCode.REFUSED,
         `a row is too large for the topic ${topic}: ${
-          cause!.message
+          cause!.message.replace(/\.$/, "")
         }; raise that limit, as with kq config set topic ${topic} max.message.bytes=BYTES, and start the capture again`,
       );
     };

@@ -52,6 +52,13 @@ export function tableQuery(schema: string, name: string): string {
   where n.nspname = ${schema} and c.relname = ${name}`;
 }
 
+/**
+ * A copy does not use the capture's slot, so it shows itself by a shared advisory lock with these keys.
+ */
+export function copyLockKeys(slot: string): string {
+  return `hashtext('kq capture'), hashtext(${quoteText(slot)})`;
+}
+
 const FLUSHED =
   "(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end)";
 
@@ -75,7 +82,11 @@ export function inspectionQuery(
         or rolname = 'rds_replication' and pg_has_role(oid, 'USAGE')),
       'mayCreatePublication', has_database_privilege(current_database(), 'CREATE')),
     'slot', (select json_build_object(
-        'database', database, 'confirmedLsn', confirmed_flush_lsn - '0/0', 'activePid', active_pid,
+        'database', database, 'confirmedLsn', confirmed_flush_lsn - '0/0',
+        'activePid', coalesce(active_pid, (select min(pid) from pg_locks
+          where locktype = 'advisory' and (classid::int4, objid::int4) = (${
+    copyLockKeys(slot)
+  }))),
         'retainedBytes', coalesce(${FLUSHED} - restart_lsn, 0),
         'isInvalidated', wal_status is not distinct from 'lost' or to_jsonb(s) ->> 'invalidation_reason' is not null)
       from pg_replication_slots s where slot_name = ${quoteText(slot)}),

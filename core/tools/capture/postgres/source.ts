@@ -21,6 +21,7 @@ import {
   tableSql,
 } from "../sql_text.ts";
 import {
+  copyLockKeys,
   inspectionQuery,
   tableQuery,
   type TypeRow,
@@ -108,6 +109,9 @@ export class ConnectedSource implements PostgresSource {
           ? "(SNAPSHOT 'use', FAILOVER true)"
           : "USE_SNAPSHOT"
       }`;
+    await connection.query(
+      `select pg_try_advisory_lock_shared(${copyLockKeys(slot)})`,
+    );
     // Its waits for other transactions and for locks block no statement.
     await connection.query("set lock_timeout = 0");
     await connection.query("begin read only isolation level repeatable read");

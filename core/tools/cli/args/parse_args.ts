@@ -335,5 +335,7 @@ function checkArguments(
 }
 
 function quote(text: string): string {
-  return JSON.stringify(hideUrlSecrets(text));
+  return JSON.stringify(
+    hideUrlSecrets(text).replace(/(?<=password=).+/is, "[hidden]"),
+  );
 }

@@ -1,5 +1,6 @@
 // A topic, or some of its partitions: `orders`, `orders:0,2`, `orders:0-3,7`.
 
+import { hideUrlSecrets } from "../../../platform/base/url_secrets.ts";
 import { UsageError } from "../usage_error.ts";
 
 export interface TopicSpec {
@@ -55,7 +56,9 @@ export function checkTopicName(topic: string): void {
     : "it may have letters, digits, dots, underscores and dashes only";
   if (reason !== null) {
     throw new UsageError(
-      `${JSON.stringify(topic.slice(0, 300))} is not a valid topic name: ` +
+      `${
+        JSON.stringify(hideUrlSecrets(topic).slice(0, 300))
+      } is not a valid topic name: ` +
         `${reason}`,
     );
   }
