@@ -37,7 +37,7 @@ function values({ json }: RestReply): unknown[] {
 Deno.test("records over HTTP", async ({ step }) => {
   const folder = await Deno.makeTempDir({ prefix: "kq-test-" });
   const port = freePorts(3), bootstrap = `127.0.0.1:${port}`;
-  const broker = new RunningKq([
+  const brokerWords = [
     ...`broker start --data ${folder}/data --port ${port} --rest-port ${
       port + 1
     }`.split(" "),
@@ -45,7 +45,8 @@ Deno.test("records over HTTP", async ({ step }) => {
     "transaction.state.log.num.partitions=1",
     "group.initial.rebalance.delay.ms=0",
     "rest.allowed.origins=https://app.example.com",
-  ]);
+  ];
+  let broker: RunningKq | null = new RunningKq(brokerWords);
   await broker.until(/ready on/);
   const server = new RunningKq(
     `rest start -b ${bootstrap} --listen 127.0.0.1:${
@@ -71,7 +72,6 @@ Deno.test("records over HTTP", async ({ step }) => {
   };
   const storedHex = async (topic: string) =>
     (await stored(topic)).map(({ value }) => value?.toHex() ?? null);
-  let stopped: Promise<number> | undefined;
   try {
     await server.until(/ready on/);
     await step(
@@ -587,6 +587,8 @@ Deno.test("records over HTTP", async ({ step }) => {
         match(metrics, /^kq_rest_memory_bytes 0$/m);
       },
     );
+    const following = separate.events("/topics/raw/records?limit=2");
+    await following.next();
     await step(
       "a broker that stops finishes the writes in flight",
       async () => {
@@ -597,7 +599,8 @@ Deno.test("records over HTTP", async ({ step }) => {
         // The stream opens after the upload has begun, and ends when the shutdown begins.
         const events = rest.events("/topics/raw/records");
         await events.next();
-        stopped = broker.stop();
+        const stopped = broker!.stop();
+        broker = null;
         await Array.fromAsync(events);
         match(failure(await rest.post("/topics/raw", "x")), /^503.*stopping/);
         await body.close();
@@ -609,10 +612,25 @@ Deno.test("records over HTTP", async ({ step }) => {
         await stopped;
       },
     );
+    await step(
+      "a separate server continues after its broker's restart",
+      async () => {
+        broker = new RunningKq(brokerWords);
+        await broker.until(/ready on/);
+        equal((await separate.post("/topics/raw", "again")).json.offset, 1);
+        const events = await Array.fromAsync(following);
+        deepEqual(
+          events.filter(({ event }) => event !== "position").map(({ data }) =>
+            data.value
+          ),
+          ["last", "again"],
+        );
+      },
+    );
   } finally {
     admin.close();
     await server.stop();
-    await (stopped ?? broker.stop());
+    await broker?.stop();
     await Deno.remove(folder, { recursive: true });
   }
 });

@@ -190,7 +190,11 @@ async function writeThroughKills(): Promise<void> {
     return logOf(name);
   });
   for (const { err } of followers) {
-    await waitUntil(() => Deno.readTextFileSync(err).includes("open\n"), "the EventSource to open", LONG);
+    await waitUntil(
+      () => Deno.readTextFileSync(err).includes("open\n"),
+      "the EventSource to open",
+      LONG,
+    );
   }
   const sent: { status: number; value: string; place?: string }[] = [];
   let isDone = false;

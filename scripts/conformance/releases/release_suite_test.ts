@@ -10,7 +10,7 @@ const WITHOUT_BROKER =
 // `queue` needs Kafka 4.2: see scripts/conformance/share_groups.
 // `backup` runs against Kafka in scripts/kills/backup_kills.ts, and `capture` in scripts/conformance/capture.ts.
 const WITHOUT_ROW =
-  /^(run|backup .*|capture.*|queue .*|fault .*|console|registry start|broker history|cluster (events|recover|verify|repair|losses|claim-store)|kraft .*|log purge|topic undelete|zk secure)$/;
+  /^(run|backup .*|capture.*|queue .*|fault .*|console|(registry|rest) start|broker history|cluster (events|recover|verify|repair|losses|claim-store)|kraft .*|log purge|topic undelete|zk secure)$/;
 
 Deno.test("each command that contacts a broker has a row in the table of releases", () => {
   // "acl add; list" stands for two.

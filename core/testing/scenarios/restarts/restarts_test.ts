@@ -113,6 +113,7 @@ const WITHOUT_ROW = {
   "it holds no connection, and starts a command for each page": /^console$/,
   "it needs real sockets; see commands/sql/server_restart_test.ts":
     /^(sql server|registry start)$/,
+  "it needs real sockets; see commands/rest/records_test.ts": /^rest start$/,
   "it needs a database; commands/capture/model_test.ts restarts its brokers":
     /^capture$/,
   "it loads a file, and then runs createStreams": /^streams run$/,
