@@ -349,7 +349,8 @@ export function violation(
   }
   if (
     /the brokers hide/.test(stderr) && /^\[?\s*\{/.test(stdout) &&
-    !each.isUnmarked && !stdout.includes('"isPartial"')
+    !each.isUnmarked &&
+    !/"isPartial"|"reason": ?".*the brokers hide/.test(stdout)
   ) {
     return "printed JSON without the mark of an incomplete result";
   }
