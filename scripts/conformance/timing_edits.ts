@@ -83,6 +83,12 @@ export const KAFKA_GO_EDITS: readonly SourceEdit[] = [
   ["writer_test.go", /(?<=Sleep\(time\.Millisecond \* )250/g, "4000"],
   // The transaction markers must be written within this time.
   ["txnoffsetcommit_test.go", /(?<=<-time\.After\()/g, "8 * "],
+  // A rebalance across topics takes this client about 25 s, also on Apache Kafka.
+  [
+    "reader_test.go",
+    /30(?=\*time\.Second\)\s+defer cancel\(\)\s+test\.function\(t, ctx, r\))/g,
+    "75",
+  ],
   // The reader must reach the log end offset before this record is written.
   ["reader_test.go", /(?<=Sleep\()1(?= \* time\.Second\)\n.*"last")/g, "8"],
 ];
