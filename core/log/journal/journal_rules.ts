@@ -18,7 +18,7 @@ export const TURN_MS = 20_000;
 /** The files grow if a turn was shorter than this. */
 const SHORT_TURN_MS = 5000;
 const GROWTH_FACTOR = 4;
-/** Each log with a declined append syncs its own segment, which slows the recycling and so causes more of them. */
+/** Applies after an append did not fit. Its log then syncs its own segment, which delays the recycling, so more appends do not fit. */
 const OVERFLOW_GROWTH_FACTOR = 16;
 /** A file grows to no more than this share of the free space. */
 const FREE_SHARE = 1 / 32;
@@ -71,7 +71,7 @@ export function nextFileBytes(facts: {
   readonly otherSizeBytes: number;
   /** How long it took to fill the file; `Infinity` if it was not full. */
   readonly fillMs: number;
-  /** Whether an append found no space in the file. */
+  /** Whether an append did not fit into its round. */
   readonly hasOverflowed: boolean;
   readonly freeBytes: number;
 }): number {
@@ -87,6 +87,7 @@ export function nextFileBytes(facts: {
       sizeBytes * factor,
     ),
     FILE_BYTES_MAX,
+    // A power of two is a whole number of blocks.
     2 ** Math.floor(Math.log2(freeBytes * FREE_SHARE)),
   );
   return Math.max(wantedBytes, sizeBytes);
