@@ -5,6 +5,7 @@ import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
 import {
+  authenticationOf,
   checkPort,
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
@@ -16,7 +17,9 @@ import {
 import { TopicRegistry } from "../../core/processing/sql/registry/topic_registry.ts";
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import {
+  anonymousFlags,
   certificateSeries,
+  hostNameFlags,
   httpsFlags,
   listenAddress,
   loginsOf,
@@ -44,18 +47,10 @@ export default command({
       default: "127.0.0.1:8081",
       doc: "The address to listen on",
     },
-    "host-name": {
-      kind: "text",
-      many: true,
-      value: "NAME",
-      doc: "A DNS name that clients use for this server",
-    },
+    ...hostNameFlags,
     ...httpsFlags,
     ...userMechanismFlags,
-    anonymous: {
-      kind: "switch",
-      doc: "Do not authenticate clients: all have the server's permissions",
-    },
+    ...anonymousFlags,
     ...connectionFlags,
   },
   permissions: {
@@ -77,11 +72,7 @@ export default command({
     const logins = loginsOf(context, config, flags);
     const warning = checkPort("schema registry", {
       ...address,
-      authentication: logins === null
-        ? "none"
-        : tls
-        ? "encrypted"
-        : "cleartext",
+      authentication: authenticationOf(logins !== null, Boolean(tls)),
     }, isStrictEnvironment((name) => context.process.env(name)));
     const topics = new SqlTopics(context, config, flags.timeout);
     try {

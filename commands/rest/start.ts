@@ -2,6 +2,7 @@
 
 import { allowedOrigins } from "../../core/platform/config/broker/rest_listeners.ts";
 import {
+  authenticationOf,
   checkPort,
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
@@ -20,6 +21,8 @@ import {
   standaloneAccess,
 } from "../../core/tools/rest/standalone.ts";
 import {
+  anonymousFlags,
+  hostNameFlags,
   httpsFlags,
   listenAddress,
   servedKeys,
@@ -43,12 +46,7 @@ export default command({
       default: "127.0.0.1:8082",
       doc: "The address to listen on",
     },
-    "host-name": {
-      kind: "text",
-      many: true,
-      value: "NAME",
-      doc: "A DNS name that clients use for this server",
-    },
+    ...hostNameFlags,
     "allow-origin": {
       kind: "text",
       many: true,
@@ -57,10 +55,7 @@ export default command({
     },
     ...httpsFlags,
     ...userMechanismFlags,
-    anonymous: {
-      kind: "switch",
-      doc: "Do not authenticate clients: all have the server's permissions",
-    },
+    ...anonymousFlags,
     ...registryFlags,
     ...connectionFlags,
   },
@@ -87,11 +82,7 @@ export default command({
     const mechanism = userMechanismOf(config, flags, urls, true);
     const warning = checkPort("REST server", {
       ...address,
-      authentication: mechanism === null
-        ? "none"
-        : keys
-        ? "encrypted"
-        : "cleartext",
+      authentication: authenticationOf(mechanism !== null, Boolean(keys)),
     }, isStrictEnvironment((name) => context.process.env(name)));
     const topics = new SqlTopics(context, config, flags.timeout);
     const registry = await openRegistry(

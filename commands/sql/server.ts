@@ -34,6 +34,7 @@ import {
   untilInterrupted,
 } from "../../core/tools/connection/wait_reporter.ts";
 import {
+  authenticationOf,
   checkPort,
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
@@ -138,11 +139,7 @@ export default command({
     );
     const warning = checkPort("SQL server", {
       ...address,
-      authentication: logins === null
-        ? "none"
-        : tls
-        ? "encrypted"
-        : "cleartext",
+      authentication: authenticationOf(logins !== null, Boolean(tls)),
     }, isStrictEnvironment((name) => context.process.env(name)));
     const site = {
       host: address.host,

@@ -159,3 +159,12 @@ export function checkPort(
   const key = "security.strict";
   throw new ConfigError(`${key}: ${warning}`, { key });
 }
+
+/** How a server's port protects its clients' passwords. */
+export function authenticationOf(
+  hasLogins: boolean,
+  usesTls: boolean,
+): PortUse["authentication"] {
+  if (!hasLogins) return "none";
+  return usesTls ? "encrypted" : "cleartext";
+}

@@ -16,6 +16,22 @@ import { strimzi } from "../../platform/monitor/kafka_names.ts";
 import { mbeanSeries, type Series } from "../../platform/monitor/prometheus.ts";
 import { certificateRows } from "../../platform/security/tls/certificate_mbeans.ts";
 
+export const hostNameFlags = {
+  "host-name": {
+    kind: "text",
+    many: true,
+    value: "NAME",
+    doc: "A DNS name that clients use for this server",
+  },
+} as const;
+
+export const anonymousFlags = {
+  anonymous: {
+    kind: "switch",
+    doc: "Do not authenticate clients: all have the server's permissions",
+  },
+} as const;
+
 export const userMechanismFlags = {
   "user-mechanism": {
     kind: "choice",

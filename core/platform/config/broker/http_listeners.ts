@@ -5,7 +5,7 @@
 import type { BrokerConfig } from "./broker_config.ts";
 import { ConfigError } from "../config_error.ts";
 import type { Logger } from "../../logging/logger.ts";
-import { checkPort, type PortName } from "../ports.ts";
+import { authenticationOf, checkPort, type PortName } from "../ports.ts";
 import { brokerListeners, isDedicatedController } from "./listeners.ts";
 
 const KEY = "http.listeners";
@@ -67,11 +67,10 @@ export function checkedListeners(
   warn: Logger,
 ): HttpListener[] {
   return parseHttpListeners(key, config[key]).map((listener) => {
-    const authentication = !hasLogins(config)
-      ? "none"
-      : listener.kind === "https"
-      ? "encrypted"
-      : "cleartext";
+    const authentication = authenticationOf(
+      hasLogins(config),
+      listener.kind === "https",
+    );
     const warning = checkPort(
       name,
       { ...listener, authentication },
